@@ -40,7 +40,7 @@
     <pluginManagement>
       <plugins>
         <plugin>
-          <!-- Nothing to format here, but "mvn spotless:apply" on all modules must know the plug-in in each. -->
+          <!-- There is nothing to format here, but "mvn spotless:apply" needs the plug-in in every module. -->
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
           <version>3.11.0</version>

@@ -86,7 +86,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Without a locale, as in a container, Java accepts only ASCII in paths. The launcher sets the same one. -->
+          <!-- Without a locale, as in a container, Java accepts only ASCII paths. The launcher sets this locale too. -->
           <environmentVariables>
             <LC_ALL>C.UTF-8</LC_ALL>
           </environmentVariables>

@@ -1,6 +1,6 @@
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
-  <!-- Each message once: Kafka's clients repeat every second that a node is away. -->
+  <!-- Suppress duplicate messages, because Kafka's clients warn every second while a node is down. -->
   <turboFilter class="ch.qos.logback.classic.turbo.DuplicateMessageFilter">
     <allowedRepetitions>0</allowedRepetitions>
     <cacheSize>10000</cacheSize>
@@ -12,7 +12,7 @@
       <pattern>%replace(%level %logger{0}: %msg%n){'^.*UNKNOWN_TOPIC_OR_PARTITION.*\R',''}%nopex</pattern>
     </encoder>
   </appender>
-  <!-- Whether the cluster can be reached. Kafka's clients recover from their other warnings by themselves. -->
+  <!-- Show connection problems. Other warnings are hidden, because Kafka's clients recover from them. -->
   <logger name="org.apache.kafka" level="ERROR"/>
   <logger name="org.apache.kafka.clients.NetworkClient" level="WARN"/>
   <root level="WARN">

@@ -1,4 +1,4 @@
-<!-- A node that may not write log files: everything to standard error. -->
+<!-- Logging for a node that cannot write log files. Everything goes to standard error. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">

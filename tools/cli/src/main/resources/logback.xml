@@ -1,4 +1,4 @@
-<!-- The command line: silent unless something is wrong. -v lowers the level. -->
+<!-- Logging for commands, which is silent unless there is a problem. The option -v lowers the level. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">

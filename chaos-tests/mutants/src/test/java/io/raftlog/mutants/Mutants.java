@@ -354,7 +354,7 @@ final class Mutants {
                             SDK + "producer.PartitionLaneProperties",
                             "losesAndDuplicatesNothing",
                             PURE,
-                            "nothing twice|nothing fails without a reason"),
+                            "no batch is appended twice|no batch fails unless a fault is enabled"),
                     simulation("nothing twice")),
             new Mutant(
                     "M23",
@@ -367,7 +367,7 @@ final class Mutants {
                             SDK + "producer.PartitionLaneProperties",
                             "aDefiniteFailureMeansNotAppended",
                             PURE,
-                            "certainly not appended"),
+                            "a definitely failed batch is not in the log"),
                     simulation("certainly not appended")),
             new Mutant(
                     "M25-copy",

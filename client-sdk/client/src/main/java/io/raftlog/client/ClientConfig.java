@@ -8,13 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a client finds the cluster, and how long its calls may take.
+ * The connection settings of a client.
  *
  * <p>Immutable.
  *
  * @param bootstrapServers some nodes of the cluster; one reachable node is enough to discover the others
  * @param clientId a name for this client in the logs of the nodes
- * @param requestTimeout the limit for one call, including redirects and retries
+ * @param requestTimeout the timeout of a call, including redirects and retries
  * @param clusterId the id of the only cluster to connect to; null to accept the cluster of the first node that responds
  */
 public record ClientConfig(

@@ -13,25 +13,26 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads records, either from partitions that the application assigns, or as a member of a consumer group ({@link
- * ConsumerBuilder#group}), where each partition is read by one member. A consumer sees only records that are on disk on
- * a majority of replicas, in offset order, each once. A record that was seen does not disappear. The records of a
- * transaction are visible once it is committed; those of an aborted transaction never are.
+ * Reads records, either from partitions that the application assigns, or as a member of a consumer group
+ * ({@link ConsumerBuilder#group}), where each partition is read by one member. A consumer receives only records that
+ * are on disk on a majority of replicas, so a record that it has received is never lost. Records are delivered once and
+ * in offset order. The records of a transaction are visible once it is committed; those of an aborted transaction never
+ * are.
  *
  * <p>The position of a partition is the offset of the record that the next {@link #poll} returns first. Records after
  * it are prefetched in the background, up to {@link ConsumerBuilder#prefetchBytes}.
  *
- * <p>A group member sends heartbeats from a thread of its own, so processing may take long; see {@link
- * ConsumerBuilder#progressTimeout}. In a rebalance only the partitions that move are paused. After a crash, records
- * from the committed offset on are read again: none is skipped, some may be processed twice.
+ * <p>A group member sends heartbeats from a background thread, so slow processing does not end its session; see
+ * {@link ConsumerBuilder#progressTimeout}. In a rebalance only the partitions that move are paused. After a crash,
+ * records from the committed offset on are read again: none is skipped, some may be processed twice.
  *
  * <p>Confined to one thread at a time, except for {@link #wakeup} and {@link #membership}. Calls that query the cluster
  * throw {@link RefusedException} after the request timeout.
  */
 public interface Consumer<K, V> extends AutoCloseable {
     /**
-     * Reads exactly these partitions from now on. Partitions that were assigned before keep their position; new ones
-     * begin where {@link ConsumerBuilder#startFrom} says.
+     * Replaces the assignment with the given partitions. Partitions that were already assigned keep their position. New
+     * partitions start at the position given by {@link ConsumerBuilder#startFrom}.
      */
     void assign(Collection<TopicPartition> partitions);
 
@@ -39,24 +40,24 @@ public interface Consumer<K, V> extends AutoCloseable {
     void assignTopic(String topic);
 
     /**
-     * Reads these topics as a member of the group, and no others from now on. Refused if a topic does not exist.
+     * Replaces this group member's subscription with the given topics. The call is refused if a topic does not exist.
      * Partitions are assigned during later polls.
      */
     void subscribe(Collection<String> topics);
 
-    /** Reads all topics whose name matches, including topics created later, as a member of the group. */
+    /** Subscribes this group member to all topics that match the pattern, including topics that are created later. */
     void subscribe(TopicPattern pattern);
 
-    /** The partitions that are assigned now. */
+    /** Returns the partitions that are currently assigned to this consumer. */
     Set<TopicPartition> assignment();
 
     /**
-     * Returns the next records; waits at most {@code timeout} for the first one. Empty if none came in time, or after
-     * {@link #wakeup}. If reading one partition fails, its position stays where it was, other partitions are not
-     * affected, and a later poll tries again.
+     * Returns the next records, waiting at most {@code timeout} if none are available. The result is empty after a
+     * timeout or a {@link #wakeup}. If reading a partition fails, its position is unchanged and a later poll retries.
+     * Other partitions are not affected.
      *
-     * @throws OffsetOutOfRangeException if there is nothing to read at a position, because it was deleted or is beyond
-     *     the end, and {@link ConsumerBuilder#onTruncated} is {@link OnTruncated#FAIL}
+     * @throws OffsetOutOfRangeException if a position is below the log start offset or beyond the end offset, and
+     *     {@link ConsumerBuilder#onTruncated} is {@link OnTruncated#FAIL}
      */
     ConsumerRecords<K, V> poll(Duration timeout);
 
@@ -66,16 +67,22 @@ public interface Consumer<K, V> extends AutoCloseable {
     /** Sets the position to the log start offset: the first record that is retained. */
     void seekToBeginning(Collection<TopicPartition> partitions);
 
-    /** Sets the position to the current end, see {@link #endOffsets}. */
+    /** Sets the position to the current {@linkplain #endOffsets end offset}. */
     void seekToEnd(Collection<TopicPartition> partitions);
 
-    /** Sets the position to the first record with this timestamp or a later one, or to the end if there is none. */
+    /**
+     * Seeks to the first record whose timestamp is at or after {@code time}, or to the end offset if there is no such
+     * record.
+     */
     void seekToTime(Instant time, Collection<TopicPartition> partitions);
 
     /** The offset of the next record that poll returns. */
     long position(TopicPartition partition);
 
-    /** Returns no records of these partitions until {@link #resume}. Their positions do not change. */
+    /**
+     * Suspends the delivery of records from these partitions until {@link #resume} is called. Their positions do not
+     * change.
+     */
     void pause(Collection<TopicPartition> partitions);
 
     void resume(Collection<TopicPartition> partitions);
@@ -84,24 +91,27 @@ public interface Consumer<K, V> extends AutoCloseable {
     Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions);
 
     /**
-     * For each partition, the offset after the last readable record. Every record that was acknowledged before this
-     * call lies below it, unless an open transaction begins earlier: then it is the first offset of that transaction.
+     * Returns the last stable offset of each partition. This is the first offset of the oldest open transaction, if
+     * there is one. Otherwise it is greater than the offset of every record that was acknowledged before this call.
      */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
 
-    /** The first record at or after each time; empty if there is none. */
+    /**
+     * Looks up, for each partition, the first record whose timestamp is at or after the given time. The value is empty
+     * for a partition that has no such record.
+     */
     Map<TopicPartition, Optional<OffsetAndTimestamp>> offsetsForTimes(Map<TopicPartition, Instant> times);
 
     /**
-     * Commits everything that polls have returned, and blocks until the commit is acknowledged.
+     * Commits the offsets of all records that {@link #poll} has returned, and blocks until the commit is acknowledged.
      *
-     * @throws RefusedException if a partition is assigned to another member by now, or the group has removed this
+     * @throws RefusedException if a partition has been reassigned to another member, or the group has removed this
      *     member
-     * @throws OutcomeUnknownException if there was no response: the offsets may have been committed
+     * @throws OutcomeUnknownException if there was no response, in which case the offsets may have been committed
      */
     void commitSync();
 
-    /** Commits the given offsets, each of which names the next record to process. See {@link #commitSync()}. */
+    /** Like {@link #commitSync()}, but commits the given offsets. Each is the offset of the next record to process. */
     void commitSync(Map<TopicPartition, Long> nextOffsets);
 
     /** Like {@link #commitSync()}, but does not wait. Commits are sent in the order of the calls. */
@@ -118,15 +128,19 @@ public interface Consumer<K, V> extends AutoCloseable {
     /** The committed offsets of the group. Partitions without one are left out. */
     Map<TopicPartition, Long> committed(Collection<TopicPartition> partitions);
 
-    /** This consumer as a member of its group; empty if it is in none. May be called from any thread. */
+    /** Returns this consumer's group membership, or empty if it has no group. May be called from any thread. */
     Optional<GroupMembership> membership();
 
-    /** Makes the current poll, or else the next one, return at once. May be called from any thread. */
+    /**
+     * Makes the poll in progress return immediately, or the next poll if none is in progress. May be called from any
+     * thread.
+     */
     void wakeup();
 
     /**
-     * Closes the consumer. With automatic commits, a group member first commits what is processed. The records of the
-     * last poll are not included, because no later poll has confirmed them. Then the member leaves the group.
+     * Closes the consumer and leaves its group. If automatic commits are enabled, the offsets of processed records are
+     * committed first. The records of the last poll do not count as processed, because no later poll has confirmed
+     * them.
      */
     @Override
     void close();

@@ -6,19 +6,21 @@ import java.util.concurrent.Flow;
 /** Settings of a new consumer. Confined to one thread. */
 public interface ConsumerBuilder<K, V> {
     /**
-     * Where to begin in a partition that has no position. Default: at its beginning. In a group this applies to
-     * partitions without a committed offset; the offset found is committed at once, so it is looked up only once. A
-     * partition that was added after the group began to read its topic is always read from its beginning.
+     * Sets where to start reading a partition that has no position. Default: the log start offset.
+     *
+     * <p>In a group, this applies to partitions without a committed offset. The resulting offset is committed
+     * immediately, so it is looked up only once. A partition that was added after the group began to read its topic is
+     * always read from its beginning.
      */
     ConsumerBuilder<K, V> startFrom(StartFrom start);
 
-    /** What to do if there is nothing to read at the position. Default: {@link OnTruncated#FAIL}. */
+    /** Sets what happens if the position is out of range. Default: {@link OnTruncated#FAIL}. */
     ConsumerBuilder<K, V> onTruncated(OnTruncated policy);
 
     /** The maximum number of records that one poll returns. Default: 10,000. */
     ConsumerBuilder<K, V> maxPollRecords(int records);
 
-    /** How much is prefetched for one partition, and for all together. Default: 4 MiB and 32 MiB. */
+    /** Sets the prefetch limits in bytes, per partition and in total. Default: 4 MiB and 32 MiB. */
     ConsumerBuilder<K, V> prefetchBytes(int perPartition, long total);
 
     /** How long a node may hold a fetch while it waits for new records. Default: 500 ms. */
@@ -31,8 +33,9 @@ public interface ConsumerBuilder<K, V> {
     ConsumerBuilder<K, V> group(String groupId);
 
     /**
-     * Makes this a static member with this name. If it restarts within the group's session timeout, it keeps its
-     * partitions and there is no rebalance (KIP-345). A second consumer with the same name is refused. Default: none.
+     * Makes the consumer a static member with the given instance id (KIP-345). If a static member restarts within the
+     * session timeout, it keeps its partitions without a rebalance. A second consumer with the same instance id is
+     * refused. Default: none.
      */
     ConsumerBuilder<K, V> instanceId(String instanceId);
 
@@ -52,10 +55,12 @@ public interface ConsumerBuilder<K, V> {
     ConsumerBuilder<K, V> onRebalance(RebalanceListener listener);
 
     /**
-     * How long the application may make no progress before its partitions are assigned to other members, if there are
-     * any. Default: 5 minutes. Progress is a poll, a commit, or a record that a handler has finished; with a handler,
-     * each partition that it works on must make progress. The size of a batch does not matter. A consumer that
-     * continues after the timeout joins again; its commits for partitions that it lost are refused.
+     * Sets how long the application may make no progress before its partitions are reassigned to other members, if
+     * there are any. Default: 5 minutes.
+     *
+     * <p>Each poll, each commit and each record that a handler finishes counts as progress. With a handler, the timeout
+     * applies separately to every partition that is being processed. A consumer that resumes after the timeout rejoins
+     * the group, and its commits for the partitions that it lost are refused.
      */
     ConsumerBuilder<K, V> progressTimeout(Duration timeout);
 
@@ -66,8 +71,8 @@ public interface ConsumerBuilder<K, V> {
     Consumer<K, V> build();
 
     /**
-     * Joins the group and passes its records to a handler, on threads of the subscription. An offset is committed once
-     * all records before it in the partition are finished. Requires {@link #group} and {@link #topics}.
+     * Joins the group and passes its records to a handler, which runs on the subscription's threads. An offset is
+     * committed once all records before it in the partition are finished. Requires {@link #group} and {@link #topics}.
      */
     Subscription handle(RecordHandler<K, V> handler, HandlerOptions options);
 
@@ -80,9 +85,9 @@ public interface ConsumerBuilder<K, V> {
     Subscription process(RecordProcessor<K, V> processor, ProcessOptions options);
 
     /**
-     * A publisher of the group's records. Each subscriber joins the group as a separate member. It receives the records
-     * of a partition in order, on a thread that it may block. A record counts as processed when {@code onNext} returns.
-     * Requires {@link #group} and {@link #topics}.
+     * Returns a publisher of the group's records. Each subscriber joins the group as a separate member and receives the
+     * records of each partition in order. A record counts as processed when {@code onNext} returns, and {@code onNext}
+     * may block. Requires {@link #group} and {@link #topics}.
      */
     Flow.Publisher<ConsumerRecord<K, V>> publisher();
 }

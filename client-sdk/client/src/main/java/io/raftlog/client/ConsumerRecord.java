@@ -46,7 +46,7 @@ public final class ConsumerRecord<K, V> {
         return record.offset();
     }
 
-    /** Milliseconds since 1970, as set by the producer; -1 if the record has no time. */
+    /** Returns the producer's timestamp in milliseconds since the epoch, or -1 if the record has none. */
     public long timestamp() {
         return record.timestamp();
     }

@@ -1,8 +1,8 @@
 package io.raftlog.client;
 
 /**
- * The record that is written to a dead letter topic: key, value, timestamp and headers of the failed record, followed
- * by headers that say where it came from and why it failed.
+ * The header names of dead letter records. A dead letter has the key, value, timestamp and headers of the failed
+ * record, followed by these headers, which describe its origin and the failure.
  */
 public final class DeadLetter {
     public static final String TOPIC = "raftlog.dead-letter.topic";

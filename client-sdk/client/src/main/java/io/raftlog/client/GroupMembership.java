@@ -3,7 +3,7 @@ package io.raftlog.client;
 import java.util.UUID;
 
 /**
- * A consumer as a member of its group.
+ * The identity of a consumer within its group.
  *
  * <p>Immutable.
  *

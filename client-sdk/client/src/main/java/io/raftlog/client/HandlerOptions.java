@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How a subscription calls its {@link RecordHandler}.
+ * Options for calling a {@link RecordHandler}.
  *
  * <p>Immutable.
  *
- * @param concurrency how many keys are processed at the same time; records with the same key, and those of one
- *     partition without a key, are processed one after the other
- * @param retryDelays the delay before each retry of a failed record; only records with the same key wait meanwhile
+ * @param concurrency the maximum number of keys that are processed concurrently. Records with the same key are
+ *     processed sequentially, as are the records of a partition that have no key
+ * @param retryDelays the delay before each retry of a failed record; the delay blocks only records with the same key
  * @param deadLetterTopic the topic for records whose last retry failed; if empty, such a record stops the subscription
- * @param maxInFlight the number of unfinished records of a partition at which fetching it pauses
+ * @param maxInFlight the number of unfinished records at which fetching of a partition is paused
  */
 public record HandlerOptions(
         int concurrency, List<Duration> retryDelays, Optional<String> deadLetterTopic, int maxInFlight) {
@@ -29,7 +29,7 @@ public record HandlerOptions(
         retryDelays.forEach(delay -> Durations.requireNotNegative("retry delay", delay));
     }
 
-    /** One key at a time; retries after 1 s, 10 s and 1 min; then the subscription stops. */
+    /** Returns the default options: a concurrency of 1, retries after 1 s, 10 s and 1 min, and no dead letter topic. */
     public static HandlerOptions defaults() {
         return new HandlerOptions(
                 1,

@@ -6,7 +6,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A name and some bytes that are stored with a record. Keys may repeat; the order is kept.
+ * A record header. A record may have several headers with the same key, and their order is preserved.
  *
  * <p>Immutable.
  */

@@ -3,7 +3,8 @@ package io.raftlog.client;
 import io.raftlog.client.error.OffsetOutOfRangeException;
 
 /**
- * What a consumer does if there is nothing to read at its position: the records were deleted, or it is beyond the end.
+ * The policy for a consumer position that is out of range, that is, below the log start offset or beyond the end
+ * offset.
  */
 public enum OnTruncated {
     /** {@link Consumer#poll} throws {@link OffsetOutOfRangeException}, and the application decides. */

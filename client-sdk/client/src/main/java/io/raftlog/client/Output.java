@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Output<K, V> {
     /**
-     * Adds a record. Waits only while its topic is looked up for the first time.
+     * Adds a record to the output. Blocks only for the first metadata lookup of a topic.
      *
      * @throws RefusedException if there is no such topic or partition
      */

@@ -4,8 +4,8 @@ package io.raftlog.client;
 @FunctionalInterface
 public interface Partitioner {
     /**
-     * Returns a number from 0, inclusive, to {@code partitionCount}, exclusive. Equal arguments must give the same
-     * number, or records of one key lose their order.
+     * Returns a partition number from 0, inclusive, to {@code partitionCount}, exclusive. The result must be
+     * deterministic; otherwise records with the same key may be reordered.
      */
     int partition(String topic, byte[] key, int partitionCount);
 }

@@ -4,12 +4,13 @@ import io.raftlog.common.Durations;
 import java.time.Duration;
 
 /**
- * How a subscription calls its {@link RecordProcessor}, and how often it commits.
+ * Options for calling a {@link RecordProcessor} and committing its output.
  *
  * <p>Immutable.
  *
- * @param handling the same options as for a {@link RecordHandler}, except that a dead letter is committed in one
- *     transaction with the offset of its record, and records count as unfinished until they are committed
+ * @param handling the concurrency and retry options. They work as for a {@link RecordHandler}, except that a dead
+ *     letter is written in the transaction that commits its record's offset, and that a record counts as in flight
+ *     until it is committed
  * @param commitInterval how long output is collected before its transaction is committed
  */
 public record ProcessOptions(HandlerOptions handling, Duration commitInterval) {
@@ -17,7 +18,7 @@ public record ProcessOptions(HandlerOptions handling, Duration commitInterval) {
         Durations.requirePositive("commitInterval", commitInterval);
     }
 
-    /** As {@link HandlerOptions#defaults}, with up to 10,000 records in flight; commits every 100 ms. */
+    /** Returns {@link HandlerOptions#defaults} with up to 10,000 records in flight, and a commit interval of 100 ms. */
     public static ProcessOptions defaults() {
         return new ProcessOptions(HandlerOptions.defaults().withMaxInFlight(10_000), Duration.ofMillis(100));
     }

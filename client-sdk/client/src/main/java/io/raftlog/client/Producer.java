@@ -7,21 +7,22 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes records. An acknowledged record is on disk on a majority of its partition's replicas, exactly once, and the
- * records of one partition are stored in the order in which they were sent. No setting weakens this.
+ * Writes records. An acknowledged record is on disk on a majority of its partition's replicas. Retries neither
+ * duplicate records nor reorder the records of a partition. No setting weakens these guarantees.
  *
  * <p>If a future fails with {@link RefusedException}, the record was not written and never will be. If it fails with
  * {@link OutcomeUnknownException}, the record may have been written.
  *
  * <p>Futures complete on the producer's own thread, in order within each partition. Callbacks should be short and must
- * not wait for this producer; {@code send} never blocks when called from one.
+ * not wait for this producer; {@code send} never blocks when called from a callback.
  *
  * <p>Thread-safe.
  */
 public interface Producer<K, V> extends AutoCloseable {
     /**
-     * Sends a record in the background. Blocks only while the buffer is full or the topic is looked up for the first
-     * time, at most for {@link ProducerBuilder#maxBlock}. Errors of the cluster fail the future; they are never thrown.
+     * Sends a record asynchronously. Blocks for at most {@link ProducerBuilder#maxBlock}, and only if the buffer is
+     * full or the topic's metadata is not cached yet. Errors from the cluster are reported through the future, not
+     * thrown.
      */
     CompletableFuture<RecordMetadata> send(ProducerRecord<K, V> record);
 
@@ -30,10 +31,14 @@ public interface Producer<K, V> extends AutoCloseable {
         return send(ProducerRecord.of(topic, key, value));
     }
 
-    /** Like {@link #send}, but never blocks. Empty if it would have to block; then nothing is sent. */
+    /**
+     * Like {@link #send}, but never blocks. If the call would block, the record is not sent and the result is empty.
+     */
     Optional<CompletableFuture<RecordMetadata>> trySend(ProducerRecord<K, V> record);
 
-    /** Sends all buffered records now. Returns when every record sent before has succeeded or failed. */
+    /**
+     * Sends all buffered records immediately, and blocks until every previously sent record has succeeded or failed.
+     */
     void flush();
 
     /** Refuses new records, waits until every record sent has succeeded or failed, then releases all resources. */

@@ -9,8 +9,8 @@ public interface ProducerBuilder<K, V> {
     ProducerBuilder<K, V> batchBytes(int bytes);
 
     /**
-     * How long a record waits for others to share its batch, if no batch of its partition is in flight. Default: no
-     * wait. While a batch is in flight, records are collected until it is acknowledged, for at most 5 ms.
+     * Sets how long a batch waits for more records if no batch of its partition is in flight. Default: zero. While a
+     * batch is in flight, the next batch collects records until the acknowledgement arrives, for at most 5 ms.
      */
     ProducerBuilder<K, V> linger(Duration linger);
 
@@ -30,7 +30,7 @@ public interface ProducerBuilder<K, V> {
     /** How long {@code send} may block for buffer space or the first lookup of a topic. Default: 1 minute. */
     ProducerBuilder<K, V> maxBlock(Duration duration);
 
-    /** How keys are mapped to partitions. Default: the same partitions as Kafka's clients choose. */
+    /** Sets how keys are mapped to partitions. The default is compatible with Kafka's default partitioner. */
     ProducerBuilder<K, V> partitioner(Partitioner partitioner);
 
     Producer<K, V> build();

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A record to write.
  *
- * <p>Immutable, if key and value are.
+ * <p>Immutable if the key and the value are immutable.
  *
  * @param partition the target partition; null to choose by key, or any partition if there is no key
- * @param timestamp milliseconds since 1970, or -1 for a record without a time; null for the time of sending
+ * @param timestamp milliseconds since the epoch; -1 for no timestamp, or null to use the time of sending
  * @param key the key; null for none
  * @param value null for a tombstone, which deletes the key in a compacted topic
  */
@@ -37,7 +37,7 @@ public record ProducerRecord<K, V>(
         return new ProducerRecord<>(topic, null, null, key, value, List.of());
     }
 
-    /** A record without a key, for any partition. */
+    /** Creates a record without a key, for which the producer chooses the partition. */
     public static <K, V> ProducerRecord<K, V> of(String topic, @Nullable V value) {
         return of(topic, null, value);
     }

@@ -8,22 +8,22 @@ import io.raftlog.client.internal.RoutedClient;
  * A connection to a cluster. One client is enough for an application: its producers, consumers and admin share one
  * connection per node.
  *
- * <p>A client stays with the cluster that it connected to first. If an address is taken over by a node of another
+ * <p>A client is bound to the cluster that it first connected to. If an address is taken over by a node of another
  * cluster, calls fail with {@code WRONG_CLUSTER} and have no effect.
  *
  * <p>Thread-safe.
  */
 public interface RaftlogClient extends AutoCloseable {
     /**
-     * Connects to a cluster by the addresses of some of its nodes, {@code host:port[,host:port...]}.
+     * Connects to a cluster through the given bootstrap servers, {@code host:port[,host:port...]}.
      *
-     * @throws RefusedException if none of them responds; the message lists the attempts
+     * @throws RefusedException if no bootstrap server responds; the message lists the attempts
      */
     static RaftlogClient connect(String bootstrapServers) {
         return connect(ClientConfig.of(bootstrapServers));
     }
 
-    /** Like {@link #connect(String)}. */
+    /** Like {@link #connect(String)}, with a full configuration. */
     static RaftlogClient connect(ClientConfig config) {
         return RoutedClient.connect(config);
     }

@@ -7,8 +7,8 @@ import io.raftlog.model.TopicPartition;
  *
  * <p>Immutable.
  *
- * @param timestamp milliseconds since 1970, as sent; in a topic with {@code message.timestamp.type=LogAppendTime} the
- *     record has the time of its append instead
+ * @param timestamp the timestamp that was sent, in milliseconds since the epoch; a topic with
+ *     {@code message.timestamp.type=LogAppendTime} stores the append time instead
  * @param duplicate true if an earlier attempt, whose response was lost, had already appended the record; it is stored
  *     once, at this offset
  */

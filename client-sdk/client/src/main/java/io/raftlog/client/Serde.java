@@ -11,7 +11,10 @@ public interface Serde<T> {
     /** Encodes a value. The caller must not change the returned bytes afterwards. */
     byte[] serialize(T value);
 
-    /** Decodes a value. May throw any exception for invalid bytes; the consumer wraps it and names the record. */
+    /**
+     * Decodes a value. May throw any exception for invalid bytes. The consumer wraps that exception in a
+     * {@code DecodingException}, which identifies the record.
+     */
     T deserialize(byte[] bytes);
 
     /** A serde from two functions. */

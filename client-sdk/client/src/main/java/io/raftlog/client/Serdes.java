@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** Serdes for common types. Their bytes are the same as those of Kafka's serializers. */
+/** Serdes for common types. Their encodings are compatible with Kafka's serializers. */
 public final class Serdes {
     private static final Serde<String> STRING =
             Serde.of(text -> text.getBytes(StandardCharsets.UTF_8), Serdes::strictUtf8);
@@ -24,32 +24,32 @@ public final class Serdes {
 
     private Serdes() {}
 
-    /** UTF-8. Invalid bytes are refused, never replaced. */
+    /** Returns a serde for UTF-8 strings. Malformed input is rejected rather than replaced. */
     public static Serde<String> string() {
         return STRING;
     }
 
-    /** The bytes as they are, not copied. */
+    /** Returns a serde that passes byte arrays through without copying them. */
     public static Serde<byte[]> bytes() {
         return BYTES;
     }
 
-    /** Four bytes, big endian. */
+    /** Returns a serde for 32-bit big-endian integers. */
     public static Serde<Integer> int32() {
         return INT32;
     }
 
-    /** Eight bytes, big endian. */
+    /** Returns a serde for 64-bit big-endian integers. */
     public static Serde<Long> long64() {
         return LONG64;
     }
 
-    /** Eight bytes, IEEE 754, big endian. */
+    /** Returns a serde for 64-bit big-endian IEEE 754 numbers. */
     public static Serde<Double> double64() {
         return DOUBLE64;
     }
 
-    /** A UUID as text, such as {@code 123e4567-e89b-12d3-a456-426614174000}. */
+    /** Returns a serde for UUIDs in their text form, such as {@code 123e4567-e89b-12d3-a456-426614174000}. */
     public static Serde<UUID> uuid() {
         return UUIDS;
     }

@@ -11,10 +11,10 @@ public sealed interface StartFrom {
     /** The log start offset. */
     record Beginning() implements StartFrom {}
 
-    /** The end: records acknowledged before the partition is assigned are not read. */
+    /** The end offset. Records that were acknowledged before the partition was assigned are skipped. */
     record End() implements StartFrom {}
 
-    /** The first record with this timestamp or a later one; the end if there is none. */
+    /** The first record whose timestamp is at or after {@code time}, or the end offset if there is no such record. */
     record At(Instant time) implements StartFrom {}
 
     static StartFrom beginning() {

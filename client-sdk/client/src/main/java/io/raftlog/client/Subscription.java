@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public interface Subscription extends AutoCloseable {
-    /** The partitions that are assigned now. */
+    /** Returns the partitions that are currently assigned to this subscription. */
     Set<TopicPartition> assignment();
 
     /**
@@ -22,8 +22,8 @@ public interface Subscription extends AutoCloseable {
     CompletableFuture<Void> whenStopped();
 
     /**
-     * Starts no further records, waits for those being processed, commits and leaves the group. Records that wait for a
-     * retry are read again by the next member that gets their partition.
+     * Stops dispatching records, waits for the running handler calls, commits, and leaves the group. Records that are
+     * waiting for a retry are read again by the next owner of their partition.
      */
     @Override
     void close();

@@ -9,7 +9,8 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 
 /**
- * For tests of members of the group "billing", which reads "orders": a fake cluster, and a model of the coordinator.
+ * The base class for tests of the group "billing", which reads the topic "orders". It provides a fake cluster and a
+ * model coordinator.
  */
 abstract class BillingGroup {
 
@@ -17,7 +18,11 @@ abstract class BillingGroup {
     final ModelCoordinator coordinator = new ModelCoordinator(this::partitions);
     final RaftlogClient client;
 
-    /** @param partitions the number of partitions of "orders" */
+    /**
+     * Starts the cluster and creates the topic.
+     *
+     * @param partitions the number of partitions of "orders"
+     */
     BillingGroup(int nodes, int partitions) {
         cluster = new FakeCluster(nodes);
         cluster.createTopic("orders", partitions);

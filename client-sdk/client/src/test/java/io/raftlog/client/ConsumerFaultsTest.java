@@ -77,7 +77,7 @@ class ConsumerFaultsTest {
     }
 
     @Test
-    void aTruncatedPositionMovesIfThePolicySaysSo() {
+    void aTruncatedPositionIsResetByThePolicy() {
         orders.append(0, 0, 100, 10);
         orders.partition(0).truncateBefore(40);
         try (Consumer<String, String> consumer =
@@ -134,7 +134,7 @@ class ConsumerFaultsTest {
             consumer.assign(List.of(FIRST));
             assertThat(read(consumer, 20)).hasSize(20);
 
-            assertThatThrownBy(() -> read(consumer, 1)).hasMessageContaining("leaves out the offsets from 20");
+            assertThatThrownBy(() -> read(consumer, 1)).hasMessageContaining("skips offsets starting at 20");
         }
     }
 

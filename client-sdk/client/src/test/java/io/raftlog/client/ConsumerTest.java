@@ -92,7 +92,7 @@ class ConsumerTest {
     }
 
     @Test
-    void seekingGivesTheRecordsFromThereOn() {
+    void aSeekResumesReadingAtTheGivenOffset() {
         orders.append(0, 0, 100, 10);
         try (Consumer<String, String> consumer = orders.consumer().build()) {
             consumer.assign(List.of(FIRST));
@@ -190,7 +190,7 @@ class ConsumerTest {
         try (Consumer<String, String> consumer =
                 orders.consumer().maxPollRecords(7).build()) {
             consumer.assignTopic("orders");
-            // A fetch from the end shows that all records before it are buffered.
+            // Once the consumer fetches from the end offset, it has buffered all earlier records.
             await().until(() -> orders.partition(0).lastFetchOffset() == 100
                     && orders.partition(1).lastFetchOffset() == 100);
             List<Integer> served = new ArrayList<>();

@@ -20,7 +20,10 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
-/** A producer and a consumer on real threads. The seed chooses the faults, but not the interleaving. */
+/**
+ * Runs a producer and a consumer under random faults, on real threads. The seed determines the faults but not the
+ * thread interleaving.
+ */
 @Slow("writes and reads under faults, in real time")
 class FaultsProperties {
     private static final int PARTITIONS = 3;

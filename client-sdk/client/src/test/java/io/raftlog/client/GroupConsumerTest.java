@@ -19,7 +19,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Consumers in a group, over a fake cluster for the records and a model of the coordinator. */
+/** Tests group consumers against a fake cluster and a model coordinator. */
 @Timeout(60)
 class GroupConsumerTest extends BillingGroup {
     private static final Duration SHORT = Duration.ofMillis(20);
@@ -94,7 +94,7 @@ class GroupConsumerTest extends BillingGroup {
     }
 
     @Test
-    void onlyPartitionsThatMoveStop() {
+    void aRebalancePausesOnlyThePartitionsThatMove() {
         List<String> events = new ArrayList<>();
         try (Consumer<String, String> first =
                 member().onRebalance(record("first", events)).build()) {
@@ -168,7 +168,7 @@ class GroupConsumerTest extends BillingGroup {
     }
 
     @Test
-    void aSlowApplicationStaysInItsGroupAndIsSeenToBeSlow() {
+    void aSlowApplicationStaysInItsGroupAndReportsItsIdleTime() {
         produce(1, 3);
         try (Consumer<String, String> consumer = member().build()) {
             poll(consumer, 3);

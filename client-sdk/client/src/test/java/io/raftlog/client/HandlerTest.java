@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Records that go to a handler or a subscriber, by key, with retries and dead letters. */
+/** Tests record handlers and Flow subscribers, including key ordering, retries and dead letters. */
 @Timeout(60)
 class HandlerTest extends BillingGroup {
     private static final HandlerOptions AT_ONCE = HandlerOptions.defaults().withRetryDelays();
@@ -93,7 +93,7 @@ class HandlerTest extends BillingGroup {
                                     handled.add(String.valueOf(record.value()));
                                 },
                                 AT_ONCE.withConcurrency(2));
-                // If an assertion fails, close must not wait for the handler.
+                // Release the handler even if an assertion fails, so that close does not block.
                 AutoCloseable released = release::countDown) {
             awaitHandled(3);
             await().untilAsserted(() -> assertThat(coordinator.committed(id(1))).contains(1L));

@@ -30,8 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The coordinator sends invalid responses, and nodes name a wrong coordinator. A member retries or fails with a
- * declared error, within its timeouts, and rejoins once the responses are valid again.
+ * Tests a group member against invalid coordinator responses and wrong coordinator hints. The member must retry or fail
+ * with a documented exception within its timeouts, and must rejoin once the responses are valid again.
  */
 @Slow("makes hundreds of calls, and counts heartbeats in real time")
 @Timeout(180)
@@ -48,7 +48,10 @@ class HostileCoordinatorTest {
             FetchOffsetsResponse.class,
             GetMetadataResponse.class);
 
-    /** Allows four heartbeats per 10 ms, the shortest heartbeat interval, because retries count too. */
+    /**
+     * The heartbeat rate above which the client is in a busy loop. It allows four heartbeats, including retries, per
+     * minimum interval of 10 ms.
+     */
     private static final int MAX_HEARTBEATS_PER_SECOND = 400;
 
     private final FakeCluster cluster = new FakeCluster(2);
@@ -117,7 +120,7 @@ class HostileCoordinatorTest {
                     case 1 -> declaredWithoutWaiting(what, () -> consumer.commitSync(Map.of(FIRST, 0L)));
                     case 2 -> declaredWithoutWaiting(what, () -> consumer.committed(List.of(FIRST)));
                     default -> {
-                        // Polls run in real time, because a busy loop would not show against an accelerated clock.
+                        // Poll in real time, because the heartbeat rate is measured against the system clock.
                         pollNanos -= System.nanoTime();
                         heartbeatsInPolls -= cluster.groups().heartbeats();
                         declared(what, () -> consumer.poll(Duration.ofMillis(50)));
@@ -136,10 +139,10 @@ class HostileCoordinatorTest {
 
             cluster.onResponse(response -> response);
             cluster.groups().onBytes(bytes -> bytes);
-            // Simulates session timeouts: members whose leave request was lost expire, and bogus offsets are gone.
+            // Simulate session timeouts, to remove members whose leave request was lost.
             coordinator.expireAll();
             send(client, 1);
-            // The member may have been given a heartbeat interval of a minute.
+            // Accelerate the clock, because an invalid response may have set the heartbeat interval to a minute.
             cluster.clock().runAccelerated(() -> readsAll(consumer));
             consumer.close();
             assertThat(coordinator.members()).isEmpty();

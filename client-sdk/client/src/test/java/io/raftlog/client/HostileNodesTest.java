@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nodes send well-formed responses with invalid content. The client fails only with declared errors, and in time. */
+/**
+ * Tests the client against well-formed responses with invalid content. Calls must fail only with documented exceptions,
+ * and within their timeouts.
+ */
 @Slow("many calls, some of which wait for their timeout")
 @Timeout(120)
 class HostileNodesTest {
@@ -48,7 +51,7 @@ class HostileNodesTest {
                 }
 
                 cluster.onResponse(response -> response);
-                // Plausible but wrong metadata stays cached until the next refresh.
+                // Refresh the metadata, because wrong but plausible metadata may still be cached.
                 client.admin().listTopics().get(30, TimeUnit.SECONDS);
                 assertThat(send(client).get(30, TimeUnit.SECONDS).partition()).isZero();
                 assertThat(client.admin()

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The coordinator gives a group member one invalid response of each kind. */
+/** Tests how a group member handles specific invalid responses from the coordinator. */
 @Timeout(60)
 class MisledMemberTest {
 
@@ -91,7 +91,7 @@ class MisledMemberTest {
         return read.get(0);
     }
 
-    /** Changes all responses of one type. */
+    /** Applies the change to all responses of the given type. */
     private <A extends Message> void misleadWith(Class<A> kind, UnaryOperator<A> change) {
         cluster.onResponse(response -> kind.isInstance(response) ? change.apply(kind.cast(response)) : response);
     }
@@ -123,7 +123,7 @@ class MisledMemberTest {
         assertRejoinsAfter(response -> response.setHeartbeatIntervalMs(Integer.MAX_VALUE));
     }
 
-    /** The member must rejoin once the responses are valid again and its session has expired. */
+    /** Asserts that the member rejoins after its session has expired and the responses are valid again. */
     private void assertRejoinsAfter(UnaryOperator<GroupHeartbeatResponse.Builder> change) {
         send("orders", "v");
         misleadWithHeartbeats(change);
@@ -168,7 +168,7 @@ class MisledMemberTest {
         try (Consumer<String, String> consumer = member().build()) {
             first(consumer);
             misleadWith(CommitOffsetsResponse.class, response -> {
-                // The timeout is used up so that there is no retry, whose redirect could become the reported failure.
+                // Exhaust the request timeout to prevent a retry, whose redirect could replace the failure under test.
                 cluster.clock().advance(cluster.config().requestTimeout());
                 return response.toBuilder().clearPartitions().build();
             });

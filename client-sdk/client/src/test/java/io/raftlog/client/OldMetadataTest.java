@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Nodes serve metadata from their own copies, which may be stale. */
+/** Tests the client's metadata cache against nodes that serve stale metadata. */
 @Timeout(60)
 class OldMetadataTest {
     private final FakeCluster cluster = new FakeCluster(3);

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/** A topic {@code orders} of three partitions on a fake cluster of three nodes, and a client of it. */
+/** A test fixture: a fake cluster of three nodes, a topic {@code orders} with three partitions, and a client. */
 final class Orders implements AutoCloseable {
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
 
@@ -75,7 +75,7 @@ final class Orders implements AutoCloseable {
             }
             throw e;
         }
-        throw new AssertionError("succeeded");
+        throw new AssertionError("expected a failure, but the call succeeded");
     }
 
     /** The values in a partition. */

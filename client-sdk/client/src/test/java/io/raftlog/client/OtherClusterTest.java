@@ -17,9 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Another cluster, with a topic of the same name, takes over the addresses of the one that a client is connected to.
- */
+/** Tests a client whose node addresses are taken over by another cluster that has a topic of the same name. */
 @Timeout(60)
 class OtherClusterTest {
     private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(2);
@@ -33,7 +31,7 @@ class OtherClusterTest {
     }
 
     @Test
-    void aProducerWritesNothingToItAndResumesWithItsOwnCluster() {
+    void aProducerWritesNothingToTheOtherClusterAndResumesWithItsOwn() {
         try (Producer<String, String> producer =
                 orders.producer().deliveryTimeout(DELIVERY_TIMEOUT).build()) {
             producer.send("orders", "k", "mine").join();
@@ -57,7 +55,7 @@ class OtherClusterTest {
     }
 
     @Test
-    void aConsumerReadsNothingFromIt() {
+    void aConsumerReadsNothingFromTheOtherCluster() {
         try (Consumer<String, String> consumer = orders.consumer().build()) {
             consumer.assignTopic("orders");
             orders.append(0, 0, 1, 1);
@@ -73,7 +71,7 @@ class OtherClusterTest {
     }
 
     @Test
-    void anAdminChangesNothingInIt() {
+    void anAdminChangesNothingInTheOtherCluster() {
         try (RaftlogClient client = cluster.connect()) {
             addressesGoTo("other");
 

@@ -37,7 +37,7 @@ class ProcessSoakProperties {
     private static final int PARTITIONS = 3;
     private static final int RECORDS = 400;
 
-    /** The faults: failed calls to nodes and to the coordinator, processor exceptions, members that expire or close. */
+    /** Injects failed calls to nodes and to the coordinator, processor exceptions, and members that expire or close. */
     @Property(tries = 20, shrinking = ShrinkingMode.OFF)
     void underFaultsTheOutputOfEachRecordIsVisibleOnce(@ForAll long seed) {
         Random random = new Random(seed);
@@ -70,7 +70,8 @@ class ProcessSoakProperties {
                 assertThat(members)
                         .allSatisfy(member -> assertThat(member.whenStopped()).isNotDone());
                 members.forEach(Subscription::close);
-                // The last abort of a member may have been lost. Its transaction hides all output after it.
+                // A member's last abort request may have been lost, and its open transaction would hide all later
+                // output.
                 model.expireAbandonedTransactions();
                 assertThat(readAll(client))
                         .containsExactlyInAnyOrderElementsOf(IntStream.range(0, RECORDS)

@@ -207,7 +207,7 @@ class ProcessTest {
                                     }
                                 },
                                 AT_ONCE);
-                // If an assertion fails, close must not wait for the processor.
+                // Release the processor even if an assertion fails, so that close does not block.
                 AutoCloseable released = release::countDown) {
             second.await();
             awaitCommitted(1);

@@ -122,7 +122,7 @@ class ProducerFaultsTest {
     }
 
     @Test
-    void aLeaderThatHangsIsLeftForTheNextOne() {
+    void aProducerSwitchesFromAHangingLeaderToTheNewOne() {
         FakePartition partition = orders.partition(0);
         try (Producer<String, String> producer = orders.producer().build()) {
             joinAll(send(producer, 0, 10));
@@ -137,7 +137,7 @@ class ProducerFaultsTest {
     }
 
     @Test
-    void aPartitionThatForgotTheProducerIsWrittenToUnderAnotherIdentity() {
+    void aProducerGetsANewIdentityAfterItsStateExpires() {
         try (Producer<String, String> producer = orders.producer().build()) {
             joinAll(send(producer, 0, 10));
             orders.partition(0).forgetProducers();

@@ -15,9 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Machines that have lost power: they neither accept nor refuse connections, and do not respond on open ones. */
+/**
+ * Tests the client against powered-off machines, which neither accept nor refuse connections and do not respond on open
+ * ones.
+ */
 class SilentNodesTest {
-    /** Changes go to the nodes round-robin, so each node is the first choice for one of them. */
+    /** The number of changes to make. Changes are sent round-robin, so every node is tried first at least once. */
     private static final int CHANGES = 4;
 
     @Test
@@ -43,7 +46,10 @@ class SilentNodesTest {
         }
     }
 
-    /** Creates topics. A change that was applied twice would be refused. */
+    /**
+     * Creates several topics. This also detects a request that is applied twice, because the second creation would
+     * fail.
+     */
     private static void change(RaftlogClient client) {
         for (int i = 0; i < CHANGES; i++) {
             String topic = "topic-" + client.admin().listTopics().join().size();

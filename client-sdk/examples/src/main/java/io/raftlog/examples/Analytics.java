@@ -32,8 +32,8 @@ import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers;
 import org.apache.kafka.streams.state.QueryableStoreTypes;
 
 /**
- * A web site writes each visit of a page. Kafka Streams counts them by page and country in windows of five seconds, and
- * a web page shows the counts as they grow.
+ * An example of site analytics. A simulated web site writes a record for each page view. Kafka Streams counts the views
+ * by page and country in five-second windows, and a web page shows the live counts.
  */
 public final class Analytics {
     private static final String VISITS = "visits";
@@ -62,7 +62,8 @@ public final class Analytics {
     }
 
     /**
-     * The whole computation. The counts are in memory, and also in a topic, from which the next start restores them.
+     * Builds the topology. The counts are kept in memory and backed by a changelog topic, which restores them after a
+     * restart.
      */
     private static KafkaStreams count(String cluster) {
         var builder = new StreamsBuilder();
@@ -94,7 +95,7 @@ public final class Analytics {
         server.createContext("/counts", request -> {
             try {
                 respond(request, 200, "text/csv", counts(streams).getBytes(UTF_8));
-            } catch (InvalidStateStoreException e) { // Kafka Streams is starting, and restores its counts.
+            } catch (InvalidStateStoreException e) { // Kafka Streams is still starting or restoring its state.
                 respond(request, 503, "text/plain", e.toString().getBytes(UTF_8));
             }
         });
@@ -102,7 +103,7 @@ public final class Analytics {
         System.out.println("open http://127.0.0.1:" + server.getAddress().getPort());
     }
 
-    /** A line for each window, page and country: {@code 1798750000000,/tea,DE,17}. */
+    /** Returns the counts as CSV, with one line per window, page and country: {@code 1798750000000,/tea,DE,17}. */
     private static String counts(KafkaStreams streams) {
         var store = streams.store(
                 StoreQueryParameters.fromNameAndType(COUNTS, QueryableStoreTypes.<String, Long>windowStore()));

@@ -18,14 +18,15 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * A shop writes one event for each order. Shipping, inventory and e-mail each read all of them. The shop knows none of
- * these services: one of them may be down and catch up later, and a new one begins with the first order ever.
+ * An example of decoupled services. A shop writes an event for each order, and the shipping, inventory and e-mail
+ * services each read all events. The shop does not know these services, so a service can be down and catch up later,
+ * and a new service can start from the first order.
  */
 public final class Checkout {
     private static final String TOPIC = "checkouts";
     private static final String RESERVATIONS = "reservations";
 
-    /** An event states what has happened. Each service decides what to do about it. */
+    /** The event that an order was placed. Each service decides for itself how to react to it. */
     record Order(String id, String customer, int quantity, String item) {
         /**
          * Stores an order as text, such as {@code 3f9c2a1b,ann,2,tea}, so {@code ./raftlog consume checkouts} can show
@@ -80,7 +81,7 @@ public final class Checkout {
         sell(shop);
 
         print("", "A new service: loyalty. It begins with the first order ever.");
-        String loyalty = "loyalty-" + UUID.randomUUID(); // A name of its own in each run, so that it is new each time.
+        String loyalty = "loyalty-" + UUID.randomUUID(); // A unique group id, so that the group is new in every run.
         start(loyalty, this::reward);
         sell(shop);
 
@@ -104,15 +105,16 @@ public final class Checkout {
                     "shop",
                     "order " + order.id() + ": " + order.customer() + " buys " + order.quantity() + " x "
                             + order.item());
-            // The key decides the partition, and a partition is ordered. So the orders of one customer stay in order.
-            shop.send(TOPIC, order.customer(), order).get(); // Now it is on disk on a majority of the nodes.
+            // The key selects the partition, so the orders of one customer stay in order.
+            // The call to get() returns once the order is on disk on a majority of the nodes.
+            shop.send(TOPIC, order.customer(), order).get();
             Thread.sleep(300);
         }
     }
 
     /**
-     * A service is a consumer group. The cluster stores its offsets, and its handler gets an order only when the one
-     * before is done. Start a service twice, and both share its work.
+     * Starts a service as a consumer group. The cluster stores the group's offsets, and the handler receives one order
+     * at a time. Several instances of a service share its partitions.
      */
     private Subscription start(String name, Consumer<Order> work) {
         return client.consumer(Serdes.string(), Order.SERDE)
@@ -134,8 +136,9 @@ public final class Checkout {
     }
 
     /**
-     * After a crash, a handler sees its last orders again. That is harmless for an e-mail, but would take items from
-     * the stock twice. So inventory uses {@code process}, which writes exactly one reservation for each order.
+     * Starts the inventory service. A plain handler may see an order again after a crash, which is harmless for an
+     * e-mail but would reserve stock twice. This service therefore uses {@code process}, which writes exactly one
+     * reservation per order.
      */
     private Subscription startInventory() {
         return client.consumer(Serdes.string(), Order.SERDE)
@@ -150,7 +153,9 @@ public final class Checkout {
                         ProcessOptions.defaults());
     }
 
-    /** The sum of all reservations, by item. It is computed from the topic, which is their only store. */
+    /**
+     * Sums up the reservations by item. They are read from the topic, which is the only place where they are stored.
+     */
     private Map<String, Integer> reserved() {
         var sum = new TreeMap<String, Integer>();
         try (var reservations = client.consumer(Serdes.string(), Order.SERDE).build()) {

@@ -16,8 +16,9 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Drivers and customers report their positions about once a second. From the same events one view answers how close
- * your ride is, and another computes the price in each district. Some events come late, and some twice.
+ * An example of ride sharing. Drivers and customers report their positions about once a second. Two views are computed
+ * from the same events: the distance of your driver, and the price in each district. Some events arrive late, and some
+ * are duplicated.
  */
 public final class Rides {
     private static final String DRIVERS = "driver-positions";
@@ -50,7 +51,7 @@ public final class Rides {
     static final class LatestPositions {
         private final Map<String, Position> newest = new ConcurrentHashMap<>();
 
-        /** A late position is older than the one we know, and a repeated one is not newer: neither changes anything. */
+        /** Keeps the position with the latest timestamp, so that late and duplicate events have no effect. */
         void add(String id, Position position) {
             newest.merge(id, position, (known, next) -> next.atMs > known.atMs ? next : known);
         }
@@ -100,7 +101,7 @@ public final class Rides {
                 : String.format("dora %-20s you  %.1f km   ", ".".repeat((int) (km * 3)), km);
     }
 
-    /** Where there are more ride requests than drivers, a ride costs more. */
+    /** Computes the price factor of each district. It rises when there are more ride requests than drivers. */
     private static String prices(LatestPositions drivers, LatestPositions requests) {
         var line = new StringBuilder();
         long now = System.currentTimeMillis();

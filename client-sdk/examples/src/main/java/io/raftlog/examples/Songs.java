@@ -25,8 +25,8 @@ import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers;
 import org.apache.kafka.streams.state.QueryableStoreTypes;
 
 /**
- * People listen to songs. Kafka Streams joins each play with the catalogue, which says whose song it is, and counts.
- * The counts answer what the top songs of an artist are, and what a listener may like next.
+ * An example of music charts. Kafka Streams joins each play of a song with the catalogue to find the artist, and counts
+ * the plays. The counts give the top songs of each artist, and recommendations for each listener.
  */
 public final class Songs {
     private static final String CATALOGUE = "catalogue";
@@ -52,7 +52,8 @@ public final class Songs {
         String cluster = args.length > 0 ? args[0] : "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094";
         try (var admin = Admin.create(Map.of("bootstrap.servers", cluster))) {
             if (!admin.listTopics().names().get().contains(PLAYS)) {
-                // A compacted topic keeps the last record of each key forever. So it is a table: song -> artist.
+                // A compacted topic keeps the latest record of each key forever, so it can serve as a table from song
+                // to artist.
                 var table = new NewTopic(CATALOGUE, Optional.of(1), Optional.empty())
                         .configs(Map.of("cleanup.policy", "compact"));
                 var stream = new NewTopic(PLAYS, Optional.of(3), Optional.empty());
@@ -80,14 +81,14 @@ public final class Songs {
                     System.out.println("starting: the counts of earlier runs come back from the log");
                 }
             } catch (InvalidStateStoreException e) {
-                System.out.println("a moment: " + e.getMessage());
+                System.out.println("counts not available yet: " + e.getMessage());
             }
         }
     }
 
     /**
-     * The whole computation. Both tables of counts are in memory, and each change also goes to a topic: a program that
-     * starts with nothing, here or on another machine, restores them from there.
+     * Builds the topology. Both tables of counts are kept in memory and backed by changelog topics, from which a new
+     * instance on any machine restores them.
      */
     private static KafkaStreams charts(String cluster) {
         var builder = new StreamsBuilder();

@@ -33,7 +33,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each example works while a node is killed. */
+/** Tests that each example keeps working when a node is killed. */
 @Slow("starts each example as a process, and heals the cluster after each")
 @RaftlogCluster
 class ExamplesTest {
@@ -75,7 +75,7 @@ class ExamplesTest {
 
     @LongRunning("runs Kafka Streams")
     @Test
-    void everyVisitIsCountedWhereItBelongs(ClusterControl cluster, RaftlogClient client) throws Exception {
+    void everyVisitIsCountedUnderItsPageAndCountry(ClusterControl cluster, RaftlogClient client) throws Exception {
         try (var analytics = Program.start("analytics", cluster.kafkaServers(), "0");
                 var visits = client.consumer(Serdes.string(), Serdes.string()).build()) {
             String page = analytics.awaitLine("open http").substring("open ".length());
@@ -120,7 +120,7 @@ class ExamplesTest {
             var drawn = new ProcessBuilder(
                             browser.get().toString(),
                             "--headless",
-                            // Chromium starts as root only without its sandbox.
+                            // Chromium refuses to run as root unless its sandbox is disabled.
                             System.getProperty("user.name").equals("root") ? "--no-sandbox" : "--incognito",
                             "--user-data-dir=" + profile,
                             "--virtual-time-budget=5000",
@@ -153,7 +153,7 @@ class ExamplesTest {
         }
     }
 
-    /** The number of plays in all charts, as printed every second. */
+    /** Returns the total play counts that the program has printed, one per second. */
     private static LongStream plays(Program songs) {
         return songs.printed().stream()
                 .filter(line -> line.contains(" plays "))

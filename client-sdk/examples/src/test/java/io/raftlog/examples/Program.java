@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
-/** An example, started as the README says, and what it has printed. */
+/** An example program that is started as the README describes, with its captured output. */
 final class Program implements AutoCloseable {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
 
@@ -35,7 +35,7 @@ final class Program implements AutoCloseable {
         return new Program(withLibraries(command).redirectErrorStream(true).start());
     }
 
-    /** Node.js finds the libraries that {@code chaos-tests/kafka/install-clients.sh} has installed. */
+    /** Sets {@code NODE_PATH} to the libraries that {@code chaos-tests/kafka/install-clients.sh} has installed. */
     static ProcessBuilder withLibraries(String... command) {
         var builder = new ProcessBuilder(command);
         var modules = Path.of("../../chaos-tests/kafka/target/npm/node_modules").toAbsolutePath();

@@ -11,7 +11,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** The views of the rides tolerate late and duplicate positions. */
+/** Tests that the views of the ride example tolerate late and duplicate positions. */
 class RidesProperties {
     @Property
     void positionsInAnyOrderAndRepeatedLeaveTheNewest(

@@ -28,7 +28,7 @@ final class Await {
         return found;
     }
 
-    /** Polls until the check reports no problem. After the timeout, returns the last problem. */
+    /** Polls until the check reports no problem. Returns the last reported problem on timeout, and otherwise empty. */
     static Optional<String> untilEmpty(Duration timeout, Supplier<Optional<String>> check) {
         long deadline = System.nanoTime() + timeout.toNanos();
         Optional<String> missing = check.get();
@@ -40,8 +40,8 @@ final class Await {
     }
 
     /**
-     * Waits for the cluster's response; throws the client's exception. The client has a timeout of its own, which is
-     * shorter.
+     * Waits for a response from the cluster, and rethrows the client's exception if the call fails. The client's own
+     * timeout is shorter than this wait.
      */
     static <T> T get(CompletableFuture<T> future) {
         try {

@@ -6,8 +6,8 @@ import java.util.List;
 /**
  * Injects faults into the cluster that a test runs on. Nodes are numbered from 1. All faults are healed after the test.
  *
- * <p>Methods throw {@link RaftlogClusterException} if the nodes do not reach the requested state, and after the end of
- * the test.
+ * <p>Methods throw {@link RaftlogClusterException} if the nodes do not reach the requested state, or if they are called
+ * after the test has ended.
  *
  * <p>Thread-safe.
  */
@@ -23,7 +23,7 @@ public interface ClusterControl {
     /** The numbers of all nodes, running or not. */
     List<Integer> nodes();
 
-    /** The log file of a node. It exists as long as the cluster does. */
+    /** Returns the log file of a node. The file is deleted together with the cluster. */
     Path logOf(int node);
 
     /** The node that leads a partition. Waits until there is a leader that accepts records. */
@@ -33,15 +33,15 @@ public interface ClusterControl {
     int metadataLeader();
 
     /**
-     * {@link #kill Kills} the leader of a partition and returns its number. Waits a few seconds for the other running
-     * replicas to catch up first; otherwise a topic that was just created might not survive.
+     * {@link #kill Kills} the leader of a partition and returns its node number. First waits a few seconds for the
+     * running followers to catch up, because a newly created partition might otherwise be unable to elect a new leader.
      */
     int killLeader(String topic, int partition);
 
     /** Kills a node with {@code kill -9}; the process has ended when this returns. */
     void kill(int node);
 
-    /** Starts a node, after stopping it if it runs. It is ready when this returns. */
+    /** Starts a node, stopping it first if it is running. Returns when the node is ready. */
     void restart(int node);
 
     /** Suspends a node's process with {@code SIGSTOP}: its connections stay open, and it does not respond. */
@@ -51,12 +51,12 @@ public interface ClusterControl {
     void resume(int node);
 
     /**
-     * Cuts the network between a node and all others, both ways. Clients still reach every node. Lasts until {@link
-     * #heal}; bytes sent meanwhile arrive then.
+     * Partitions a node from all other nodes in both directions, until {@link #heal} is called. Clients can still reach
+     * every node. Bytes that are sent during the partition are delivered when it is healed.
      */
     void cut(int node);
 
-    /** Cuts the network between two nodes. Both still reach the others. */
+    /** Cuts the network link between two nodes. Both can still reach all other nodes. */
     void cut(int one, int other);
 
     /**

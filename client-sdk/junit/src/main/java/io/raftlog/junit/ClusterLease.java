@@ -4,7 +4,7 @@ import io.raftlog.client.RaftlogClient;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The use of a cluster by one test.
+ * One test's exclusive lease on a shared cluster.
  *
  * <p>Confined to the thread of the test.
  */
@@ -20,7 +20,7 @@ final class ClusterLease {
         this.control = new TestControl(cluster);
     }
 
-    /** Returns when every node is ready. */
+    /** Leases a cluster with the given number of nodes, and waits until every node is ready. */
     static ClusterLease begin(Clusters clusters, int nodes) {
         SharedCluster cluster = clusters.of(nodes);
         try {
@@ -45,7 +45,7 @@ final class ClusterLease {
         return open;
     }
 
-    /** Restores the cluster for the next test, or discards it. */
+    /** Resets the cluster for the next test, or discards it if the reset fails. */
     void end() {
         control.end();
         boolean restored = false;

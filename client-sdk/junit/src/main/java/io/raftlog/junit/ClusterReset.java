@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 /**
  * Deletes every topic and every consumer group of a healthy cluster.
  *
- * <p>A node's copy of the metadata may miss a topic that was just created. So the nodes are polled until none of them
- * has a replica.
+ * <p>A node's copy of the metadata may miss a topic that was just created. The deletion is therefore repeated until no
+ * node hosts a replica.
  */
 final class ClusterReset {
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);
@@ -58,7 +58,7 @@ final class ClusterReset {
         return names.isEmpty() ? Optional.empty() : Optional.of("topics " + names);
     }
 
-    /** Deletes the group. Returns why that is not possible; empty if the group was deleted. */
+    /** Deletes the group. Returns the reason if it cannot be deleted, and otherwise empty. */
     private Optional<String> delete(String group) {
         try {
             awaitGone(admin.deleteGroup(group));

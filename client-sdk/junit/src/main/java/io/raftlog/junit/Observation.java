@@ -30,7 +30,8 @@ final class Observation {
     }
 
     /**
-     * Returns when every node is ready and suspects no other node. Throws after the timeout, saying what is missing.
+     * Waits until every node is ready and suspects no other node. On timeout, throws an exception that describes the
+     * remaining problem.
      */
     void awaitHealth(Duration timeout) {
         Await.untilEmpty(
@@ -130,7 +131,7 @@ final class Observation {
                 .toList();
     }
 
-    /** Waits for the response; empty if the request fails. */
+    /** Waits for the response. Returns empty if the request fails. */
     private static <T> Optional<T> tryGet(CompletableFuture<T> future) {
         try {
             return Optional.of(Await.get(future));

@@ -9,13 +9,13 @@ import java.util.function.Supplier;
 /**
  * A cluster that tests use one after the other.
  *
- * <p>Thread-safe, if only one test uses it at a time.
+ * <p>Thread-safe, but only one test may use the cluster at a time.
  */
 final class SharedCluster implements AutoCloseable {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
 
     private final TestNodes nodes;
-    /** Used by this class only; each test gets a client of its own. */
+    /** The client for health checks and cleanup. Each test gets a separate client. */
     private final RaftlogClient client;
 
     private final Observation observation;
@@ -43,7 +43,7 @@ final class SharedCluster implements AutoCloseable {
         return observation;
     }
 
-    /** Returns when every node runs, is ready and suspects no other node. */
+    /** Heals all faults, and waits until every node is ready and suspects no other node. */
     void heal() {
         act(nodes::heal);
         observation.awaitHealth(READY_TIMEOUT);
@@ -54,7 +54,7 @@ final class SharedCluster implements AutoCloseable {
         return observation.activeNodes().equals(nodes.numbers());
     }
 
-    /** Deletes all topics and groups. Returns when no node has any replica of them. */
+    /** Deletes all topics and groups, and waits until the nodes have removed all replicas. */
     void empty() {
         new ClusterReset(client.admin()).run();
     }
@@ -68,7 +68,7 @@ final class SharedCluster implements AutoCloseable {
         }
     }
 
-    /** Runs an action on the nodes, and translates its failure. */
+    /** Runs an action on the nodes, and rethrows a failure as a {@link RaftlogClusterException}. */
     static void act(Runnable action) {
         translatingFailure(() -> {
             action.run();

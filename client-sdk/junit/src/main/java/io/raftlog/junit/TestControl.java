@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The {@link ClusterControl} of one test. It stops working at the end of the test, so that threads left behind do not
- * disturb the next one.
+ * The {@link ClusterControl} of one test. It is disabled when the test ends, so that leaked threads cannot disturb the
+ * next test.
  */
 final class TestControl implements ClusterControl {
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(5);
@@ -26,7 +26,7 @@ final class TestControl implements ClusterControl {
 
     private SharedCluster cluster() {
         if (ended) {
-            throw new RaftlogClusterException("the test that was given this control is over");
+            throw new RaftlogClusterException("this ClusterControl belongs to a test that has ended");
         }
         return cluster;
     }

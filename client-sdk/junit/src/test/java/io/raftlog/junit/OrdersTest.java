@@ -9,9 +9,9 @@ import io.raftlog.client.admin.NewTopic;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The README's example of a test, word for word between the two markers. */
+/** The example test of the README. The text between the two markers must match the README exactly. */
 // README begins
-@RaftlogCluster(nodes = 3) // processes; started once, shared by all classes that ask for three
+@RaftlogCluster(nodes = 3) // real processes, started once and shared between test classes
 class OrdersTest {
     @Test
     void ordersOutliveTheLeaderThatTookThem(RaftlogClient client, ClusterControl cluster) throws Exception {
@@ -19,8 +19,8 @@ class OrdersTest {
         client.admin().createTopic(NewTopic.of("orders").withPartitions(1)).get();
         try (var producer = client.producer(text, text).build()) {
             producer.send("orders", "ann", "2 teas").get();
-            int killed = cluster.killLeader("orders", 0); // kill -9; it is back before the next test begins
-            producer.send("orders", "ann", "1 scone").get(); // finds the new leader by itself
+            int killed = cluster.killLeader("orders", 0); // kill -9; restarted before the next test
+            producer.send("orders", "ann", "1 scone").get(); // the client finds the new leader
 
             assertThat(cluster.leaderOf("orders", 0)).isNotEqualTo(killed);
         }

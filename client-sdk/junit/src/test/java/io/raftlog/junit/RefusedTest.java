@@ -7,7 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Invalid uses of the extension fail with a message that explains them. */
+/** Tests that invalid uses of the extension fail with a helpful message. */
 class RefusedTest {
     @Test
     void aClusterThatCannotStartFailsItsTestsWithTheReason() {

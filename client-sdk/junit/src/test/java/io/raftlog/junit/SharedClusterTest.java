@@ -71,7 +71,7 @@ class SharedClusterTest {
     }
 
     @Test
-    void everyTestBeginsWithAllNodesReadyHoweverTheLastOneLeftThem() {
+    void everyTestBeginsWithAllNodesReadyDespiteEarlierFaults() {
         assertThat(FOUND)
                 .allSatisfy(found -> assertThat(found.cluster().nodes())
                         .as(found.test())
@@ -90,7 +90,7 @@ class SharedClusterTest {
     }
 
     @Test
-    void everyTestBeginsWithNoTopicAndNoGroupSoThatNamesAreItsOwn() {
+    void everyTestBeginsWithoutTopicsOrGroups() {
         assertThat(FOUND).allSatisfy(found -> {
             assertThat(found.topics()).as(found.test()).isEmpty();
             assertThat(found.groups()).as(found.test()).isEmpty();
@@ -107,7 +107,7 @@ class SharedClusterTest {
         assertThat(KEPT)
                 .isNotEmpty()
                 .allSatisfy(control -> assertThatThrownBy(() -> control.kill(1))
-                        .hasMessage("the test that was given this control is over"));
+                        .hasMessage("this ClusterControl belongs to a test that has ended"));
     }
 
     @Test
@@ -150,7 +150,7 @@ class SharedClusterTest {
             RUNNING.decrementAndGet();
         }
 
-        /** Writes and reads records. Every test uses the same names for this. */
+        /** Writes and reads records. All tests use the same topic and group names, so leftovers would be detected. */
         static void work(RaftlogClient client) throws Exception {
             var text = Serdes.string();
             client.admin().createTopic(NewTopic.of("orders").withPartitions(2)).get();

@@ -56,7 +56,7 @@ class LauncherTest {
     }
 
     @Test
-    void aNodeGetsTheOptionsOfANode() throws Exception {
+    void aNodeGetsTheServerJvmOptions() throws Exception {
         Run node = run(dist.resolve("bin/raftlog"), "server", "start");
         Run bench = run(dist.resolve("bin/raftlog"), "-o", "json", "bench", "produce");
 
@@ -123,7 +123,7 @@ class LauncherTest {
     }
 
     @Test
-    void withoutALocaleThatWorksJavaGetsOneWithUtf8() throws Exception {
+    void aMissingLocaleFallsBackToUtf8() throws Exception {
         script(javaHome.resolve("bin/java"), "locale charmap");
         for (String locale : List.of("", "C", "POSIX", "xx_XX.UTF-8")) {
             variables.put("LC_ALL", locale);

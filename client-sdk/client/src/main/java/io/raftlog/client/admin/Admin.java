@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Describes and changes the cluster. Futures fail with {@link RefusedException} if nothing was changed. A change fails
- * with {@link OutcomeUnknownException} if there was no response: it may have been made.
+ * Describes and changes the cluster. Futures fail with {@link RefusedException} if nothing was changed. They fail with
+ * {@link OutcomeUnknownException} if a change got no response and may have been applied.
  *
  * <p>Thread-safe.
  */
@@ -33,22 +33,22 @@ public interface Admin {
     CompletableFuture<Void> deleteTopic(String name, ChangeMode mode);
 
     /**
-     * Deletes the records of a partition below {@code beforeOffset}, exclusive, on all replicas. They cannot be
-     * restored. Refused if the offset is beyond the end; has no effect if it is below the log start offset. Completes
-     * with the new log start offset.
+     * Permanently deletes the records of a partition below {@code beforeOffset} on all replicas, and completes with the
+     * new log start offset. The request is refused if the offset is beyond the end offset, and has no effect if it is
+     * below the log start offset.
      */
     CompletableFuture<Long> trim(TopicPartition partition, long beforeOffset);
 
-    /** How far the replicas of a compacted topic are compacted, as reported by their nodes. */
+    /** Returns the compaction progress of each replica of a compacted topic. */
     CompletableFuture<CompactionReport> compaction(String topic);
 
     /**
-     * Makes every replica of a compacted topic compact everything that is committed now, even if that frees little
-     * space.
+     * Triggers compaction of all committed records on every replica of a compacted topic, regardless of how much space
+     * it frees.
      */
     CompletableFuture<CompactionReport> compactNow(String topic);
 
-    /** All topics, by name. Reads only the metadata, without calls to the partition leaders. */
+    /** Lists all topics, ordered by name. Reads only the metadata, and does not contact the partition leaders. */
     CompletableFuture<List<Topic>> listTopics();
 
     /** One topic, including offsets, sizes and followers as reported by the partition leaders. */
@@ -68,10 +68,14 @@ public interface Admin {
 
     CompletableFuture<GroupDescription> describeGroup(String groupId);
 
-    /** How far a group is behind the ends of its partitions, in records and in time. */
+    /** Returns the lag of a consumer group, in records and in time. */
     CompletableFuture<GroupLag> groupLag(String groupId);
 
-    /** The rebalances of a group and their causes, newest first: {@code limit} at most, 0 for all that are kept. */
+    /**
+     * Returns the rebalances of a group with their causes, newest first.
+     *
+     * @param limit the maximum number of rebalances to return, or 0 for all that are retained
+     */
     CompletableFuture<List<GroupRebalance>> groupHistory(String groupId, int limit);
 
     /** Sets a group's committed offsets, forward or backward. Refused while the group has members. */
@@ -84,19 +88,19 @@ public interface Admin {
     /** Deletes a group with its offsets and its history. Refused while it has members. */
     CompletableFuture<Void> deleteGroup(String groupId);
 
-    /** The transactions that are open or ending, the oldest first. */
+    /** Lists the transactions that are open, committing or aborting, oldest first. */
     CompletableFuture<List<TransactionListing>> listTransactions();
 
     /**
-     * Aborts the open transaction with this id: readers need not wait for it any longer, and its producer is refused
-     * from then on.
+     * Aborts the open transaction with the given transactional id. This unblocks consumers and fences the transaction's
+     * producer.
      */
     CompletableFuture<Void> abortTransaction(String id);
 
     /**
-     * Raises the cluster level, which decides the formats that nodes write, to the highest level that every node
-     * supports. Completes with the new level. Refused if a node supports no higher level, or is unreachable. No node
-     * can be downgraded afterwards.
+     * Raises the cluster level to the highest level that every node supports, and completes with the new level. The
+     * level determines the formats that nodes write, so no node can be downgraded afterwards. The request is refused if
+     * any node is unreachable or supports no higher level.
      */
     CompletableFuture<Integer> raiseLevel();
 

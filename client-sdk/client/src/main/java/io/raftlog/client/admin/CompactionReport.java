@@ -17,8 +17,8 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> sile
      * One replica.
      *
      * @param firstDirtyOffset the offset below which all records are compacted
-     * @param touchableOffset records from here on cannot be compacted yet, because the Raft log still refers to their
-     *     bytes
+     * @param touchableOffset the first offset that cannot be compacted yet, because the Raft log still refers to its
+     *     record
      * @param highWatermark the end of the committed records, exclusive
      * @param requested whether this replica has an unfinished request from {@link Admin#compactNow}
      * @param working whether the replica can work on that request now; if not, compaction continues automatically once
@@ -39,8 +39,8 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> sile
     }
 
     /**
-     * Whether every node responded, and none has unfinished work from {@link Admin#compactNow}. A node that was
-     * restarted since has forgotten the request; see {@link #reaches}.
+     * Returns whether every node responded and no {@link Admin#compactNow} request is pending. A node loses its pending
+     * request when it restarts; {@link #reaches} detects that case.
      */
     public boolean done() {
         return silentNodes.isEmpty() && replicas.stream().noneMatch(Replica::requested);

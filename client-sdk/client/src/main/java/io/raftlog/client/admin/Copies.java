@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads and writes raw record batches, to back up a cluster and to restore it: records keep their offsets and
- * timestamps. Futures fail with {@link RefusedException} if a request was refused.
+ * Reads and writes raw record batches for backup and restore, preserving offsets and timestamps. Futures fail with
+ * {@link RefusedException} if a request was refused.
  *
  * <p>Thread-safe.
  */
@@ -17,46 +17,51 @@ public interface Copies {
     /** An offset that a group has committed. */
     record CommittedOffset(PartitionId partition, long offset, String metadata) {}
 
-    /** All topics, by name. Includes every topic whose creation was acknowledged before this call. */
+    /** Lists all topics, ordered by name. Includes every topic whose creation was acknowledged before this call. */
     CompletableFuture<List<Topic>> topics();
 
     /** The log start offset of the partition. */
     CompletableFuture<Long> firstOffset(PartitionId partition);
 
-    /** The offset after the last record. No record that was acknowledged before this call is beyond it. */
+    /** Returns the high watermark, which is above every record that was acknowledged before this call. */
     CompletableFuture<Long> endOffset(PartitionId partition);
 
     /**
-     * Whole record batches in Kafka's format, the first of which contains the offset. Waits half a second for records
-     * if there are none, then completes with an empty buffer. Records of aborted transactions are left out. Records of
-     * an open transaction, and all records after them, can be read once the transaction has ended.
+     * Reads whole record batches in Kafka's format, starting with the batch that contains {@code offset}. Completes
+     * with an empty buffer if no records arrive within 500 ms. Records of aborted transactions are omitted, and only
+     * records below the last stable offset are returned.
      */
     CompletableFuture<ByteBuffer> read(PartitionId partition, long offset);
 
-    /** A producer id that was never used. */
+    /** Allocates a new producer id. */
     CompletableFuture<Long> newProducerId();
 
     /**
-     * Appends record batches that were {@linkplain #read read} from another log. Each batch spans as many offsets as it
-     * did there, and keeps its timestamps regardless of the topic's settings. All batches must carry the same
-     * {@linkplain #newProducerId new producer id} and consecutive sequences, and be sent one request at a time. Retries
-     * are then idempotent.
+     * Appends record batches that were {@linkplain #read read} from another log. Each batch keeps its offset span and
+     * its timestamps, regardless of the topic's settings.
+     *
+     * <p>To make retries idempotent, all batches must carry the same {@linkplain #newProducerId new producer id} and
+     * consecutive sequence numbers, and only one request may be in flight.
      *
      * @param batches 1 to 1000 batches, at most 16 MiB
      * @return the offset after the last batch
      */
     CompletableFuture<Long> append(PartitionId partition, List<ByteBuffer> batches);
 
-    /** The committed offsets of a group, in topics that exist. */
+    /** Returns the committed offsets of a group, except those of deleted topics. */
     CompletableFuture<List<CommittedOffset>> offsets(String groupId);
 
     /**
      * Commits offsets for a group that has no members, and creates the group if necessary. The offsets may lie beyond
-     * the end of their partitions, because Kafka clients can commit such offsets. All or some of them may be refused.
+     * the end of their partitions, because Kafka clients can commit such offsets. The commit may succeed for some
+     * partitions and be refused for others.
      */
     CompletableFuture<Void> commit(String groupId, List<CommittedOffset> offsets);
 
-    /** The settings of all groups that have any, by group id, without defaults. Such a group need not exist. */
+    /**
+     * Returns the explicitly set configs of all groups, by group id. A group id can have configs even if the group does
+     * not exist.
+     */
     CompletableFuture<Map<String, Map<String, String>>> groupConfigs();
 
     /** Changes the given settings of a group atomically. Its other settings are kept. */

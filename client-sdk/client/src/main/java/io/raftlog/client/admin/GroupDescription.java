@@ -13,9 +13,9 @@ import java.util.TreeSet;
  *
  * <p>Immutable.
  *
- * @param epoch the group generation; it grows when the assignment has to change
- * @param coordinatorId the node that responded
- * @param sessionTimeout a member without heartbeats for this long is removed
+ * @param epoch the group epoch, which is incremented for each rebalance
+ * @param coordinatorId the node id of the group coordinator
+ * @param sessionTimeout the time without heartbeats after which a member is removed
  */
 public record GroupDescription(
         String groupId,
@@ -31,19 +31,18 @@ public record GroupDescription(
     }
 
     /**
-     * A member.
+     * A member of the group.
      *
-     * @param instanceId the name of a static member; empty for others
-     * @param host the address that it connects from
-     * @param topics the topics that it subscribes to by name
-     * @param pattern the topic pattern that it subscribes to, if any
-     * @param assigned the partitions that it may read now
-     * @param target the partitions that it will have after the rebalance
-     * @param quiet the time since its last heartbeat; empty if there was none since the coordinator moved
-     * @param idle the time since its application last polled, committed, or finished a record
-     * @param progressTimeout how long it may be idle before it loses its partitions to other members; empty for no
-     *     limit
-     * @param inFlight for each partition, the oldest record that it was processing at its last heartbeat
+     * @param instanceId the instance id of a static member; empty for a dynamic member
+     * @param host the address that the member connects from
+     * @param topics the topics that the member subscribes to by name
+     * @param pattern the topic pattern that the member subscribes to, if any
+     * @param assigned the member's current assignment
+     * @param target the member's assignment after the rebalance
+     * @param quiet the time since the member's last heartbeat; empty if the current coordinator has received none
+     * @param idle the time since the application last polled, committed, or finished a record
+     * @param progressTimeout the idle time after which the member's partitions are reassigned; empty for no limit
+     * @param inFlight for each partition, the oldest record that was being processed at the last heartbeat
      */
     public record Member(
             String memberId,

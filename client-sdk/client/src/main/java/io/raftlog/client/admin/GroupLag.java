@@ -7,14 +7,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * How far a consumer group is behind, computed by the cluster over all partitions of its topics, including those
- * without a committed offset. Unknown values are empty, so the lag is never reported too low.
+ * The lag of a consumer group. It covers all partitions of the group's topics, including those without a committed
+ * offset. A value that is unknown is empty rather than underestimated.
  *
  * <p>Immutable.
  *
- * @param records the sum over all partitions; empty if it is unknown for one of them
+ * @param records the total lag in records; empty if the lag of any partition is unknown
  * @param behind the largest time lag of any partition; empty if the time lag of a partition is unknown
- * @param caughtUpIn the estimated time to catch up at the current pace; empty if never, or unknown
+ * @param caughtUpIn the estimated time to catch up at the current rate; empty if the group is not catching up or the
+ *     rate is unknown
  */
 public record GroupLag(
         String groupId,
@@ -28,17 +29,17 @@ public record GroupLag(
     }
 
     /**
-     * A partition.
+     * The lag of one partition.
      *
      * @param committed the offset of the next record to process; empty if the group has committed none
-     * @param firstOffset the log start offset; like {@code endOffset}, {@code records} and {@code behind}, it is empty
-     *     if unknown
+     * @param firstOffset the log start offset; empty if unknown, as are {@code endOffset}, {@code records} and
+     *     {@code behind}
      * @param records the number of records from the committed offset to the end, or from the log start offset if none
      *     is committed
      * @param behind the time from the timestamp of the first unprocessed record to the timestamp of the last record
-     * @param member the member that reads it
+     * @param member the id of the member that owns the partition
      * @param inFlight the oldest record that the member was processing at its last heartbeat
-     * @param problem why a value is unknown; empty if none is
+     * @param problem the error that left a value unknown; empty if there was no error
      */
     public record Partition(
             TopicPartition partition,

@@ -1,7 +1,7 @@
 package io.raftlog.client.admin;
 
 /**
- * A consumer group in a list.
+ * The summary of a consumer group, as returned by {@link Admin#listGroups}.
  *
  * <p>Immutable.
  */

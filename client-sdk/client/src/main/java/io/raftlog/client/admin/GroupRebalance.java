@@ -10,12 +10,12 @@ import java.util.Optional;
  * <p>Immutable.
  *
  * @param epoch the group generation that this rebalance started
- * @param memberId the member that caused it; empty if none did
- * @param instanceId that member's name if it is a static member; empty for others
- * @param detail what happened, as text
- * @param partitionsMoved how many partitions changed owners or got their first one
+ * @param memberId the member that caused the rebalance, if any
+ * @param instanceId that member's instance id; empty for a dynamic member
+ * @param detail a human-readable description of the cause
+ * @param partitionsMoved the number of partitions that got a new owner
  * @param settledAfter the time until every member had its new partitions; empty if the rebalance is still running, or
- *     the next one began first
+ *     was superseded by the next one
  */
 public record GroupRebalance(
         Instant at,
@@ -32,7 +32,7 @@ public record GroupRebalance(
     public enum Cause {
         MEMBER_JOINED,
         MEMBER_LEFT,
-        /** No heartbeat within the session timeout. */
+        /** A member sent no heartbeat within the session timeout. */
         MEMBER_EXPIRED,
         /** The member did not release a partition in time. */
         MEMBER_TOO_SLOW_TO_REVOKE,

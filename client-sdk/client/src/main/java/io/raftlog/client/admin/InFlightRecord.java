@@ -8,6 +8,6 @@ import java.time.Duration;
  *
  * <p>Immutable.
  *
- * @param since how long the member had been processing it at its last heartbeat
+ * @param since the record's processing time so far, as of the member's last heartbeat
  */
 public record InFlightRecord(TopicPartition partition, long offset, Duration since) {}

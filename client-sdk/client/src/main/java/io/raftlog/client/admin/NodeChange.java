@@ -8,6 +8,8 @@ public enum NodeChange {
     UNDRAIN,
     /** Removes the node from the cluster. Refused while it holds replicas. */
     REMOVE,
-    /** Rebuilds the node's replicas on other nodes, then removes the node. For a node that will not come back. */
+    /**
+     * Rebuilds the node's replicas on other nodes, then removes the node. Use this for a node that is permanently lost.
+     */
     REMOVE_WITH_REPLICAS
 }

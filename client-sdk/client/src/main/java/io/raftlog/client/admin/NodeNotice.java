@@ -7,7 +7,7 @@ import io.raftlog.protocol.ErrorCode;
  *
  * <p>Immutable.
  *
- * @param hint what to do next, if possible a command; may be empty
+ * @param hint the suggested remedy, usually a command; may be empty
  * @param over whether the problem is resolved and needs no action
  */
 public record NodeNotice(ErrorCode code, String message, String hint, boolean over) {}

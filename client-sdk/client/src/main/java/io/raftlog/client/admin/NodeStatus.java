@@ -5,19 +5,19 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * The status of a node, as it reports it.
+ * The self-reported status of a node.
  *
  * <p>Immutable.
  *
- * @param ready whether it serves clients: its metadata is up to date and all its replicas are open
+ * @param ready whether the node serves clients, which requires up-to-date metadata and all replicas to be open
  * @param metadataLeader the leader of the metadata group, as far as this node knows
- * @param notices problems that it reports about itself
- * @param peers how it sees the other nodes
- * @param quarantined replicas that it holds but does not open
- * @param clusterLevel the cluster level as far as this node knows; the level decides which formats the nodes write
+ * @param notices the problems that the node reports about itself
+ * @param peers the node's view of the other nodes
+ * @param quarantined the replicas that the node has quarantined
+ * @param clusterLevel the cluster level as far as this node knows; the level determines the formats that nodes write
  * @param newestLevel the highest level that this node supports
- * @param maxHeapBytes the maximum size of its Java heap
- * @param javaVersion the version of its Java runtime, such as 17.0.15
+ * @param maxHeapBytes the maximum Java heap size
+ * @param javaVersion the Java runtime version, such as 17.0.15
  */
 public record NodeStatus(
         int nodeId,
@@ -43,11 +43,11 @@ public record NodeStatus(
     }
 
     /**
-     * Another node, as this one sees it.
+     * The failure detector's view of another node.
      *
-     * @param suspected whether its heartbeats have stopped
-     * @param quiet the time since its last heartbeat
-     * @param reason why it is suspected, as text; empty if it is not
+     * @param suspected whether the peer is suspected to have failed because its heartbeats have stopped
+     * @param quiet the time since the peer's last heartbeat
+     * @param reason why the peer is suspected; empty if it is not suspected
      */
     public record Peer(int nodeId, boolean suspected, Duration quiet, String reason) {}
 }

@@ -26,7 +26,7 @@ public record OffsetReset(String groupId, boolean applied, List<Move> moves, Opt
      *
      * @param from the committed offset before the reset; empty if none was committed
      * @param to the committed offset after the reset, within the bounds of the log; empty if the group will have none
-     * @param problem why the offset cannot be changed; empty if it can
+     * @param problem why the offset cannot be changed; empty if there is no problem
      */
     public record Move(
             TopicPartition partition,
@@ -45,7 +45,9 @@ public record OffsetReset(String groupId, boolean applied, List<Move> moves, Opt
 
         record Offset(long offset) implements Target {}
 
-        /** The first record with this timestamp or a later one; the end if there is none. */
+        /**
+         * The first record whose timestamp is at or after {@code time}, or the end offset if there is no such record.
+         */
         record Time(Instant time) implements Target {}
 
         /** Shifts the committed offset forward by this many records, or backward if the number is negative. */
@@ -53,10 +55,10 @@ public record OffsetReset(String groupId, boolean applied, List<Move> moves, Opt
     }
 
     /**
-     * Which offsets to reset.
+     * The partitions whose offsets are reset.
      *
-     * @param topics the partitions by topic, an empty set for all of a topic; if the map is empty, all topics for which
-     *     the group has offsets
+     * @param topics the partition numbers by topic. An empty set selects all partitions of a topic, and an empty map
+     *     selects all topics for which the group has offsets
      */
     public record Scope(Map<String, Set<Integer>> topics) {
         public static final Scope EVERYTHING = new Scope(Map.of());

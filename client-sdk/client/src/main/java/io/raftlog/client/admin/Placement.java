@@ -15,18 +15,18 @@ public interface Placement {
     CompletableFuture<PlacementDescription> describe();
 
     /**
-     * Moves each partition to its target nodes; either all moves are accepted or none. Completes with the moves that
-     * start, or would start in a dry run.
+     * Moves each partition to its target nodes. The moves are accepted or refused as a whole. Completes with the moves
+     * that were started, or that would be started in a dry run.
      */
     CompletableFuture<List<ReplicaMove>> move(List<ReplicaTarget> targets, ChangeMode mode);
 
     /**
-     * Balances the number of replicas and of leaders per node. Completes with the moves that are needed; empty if none
-     * are.
+     * Balances the number of replicas and leaders across the nodes. Completes with the required moves, which are empty
+     * if the cluster is already balanced.
      */
     CompletableFuture<List<ReplicaMove>> evenOut(ChangeMode mode);
 
-    /** Cancels a move. If its last step has begun, it is completed anyway. */
+    /** Cancels the move of a partition. A move that has reached its last step completes anyway. */
     CompletableFuture<Void> cancelMove(TopicPartition partition);
 
     /** Changes a node's membership. Completes with the moves that start, or would start in a dry run. */

@@ -8,8 +8,8 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param nodes in order of their ids
- * @param moves in the order of the requests
+ * @param nodes the nodes, ordered by id
+ * @param moves the moves, in the order in which they were requested
  */
 public record PlacementDescription(List<Member> nodes, List<ReplicaMove> moves) {
     /** The membership state of a node. */
@@ -22,6 +22,8 @@ public record PlacementDescription(List<Member> nodes, List<ReplicaMove> moves) 
     }
 
     /**
+     * A node and its share of the replicas.
+     *
      * @param replicas the number of replicas that are assigned to the node
      * @param leads the number of partitions that have the node as their preferred leader
      */

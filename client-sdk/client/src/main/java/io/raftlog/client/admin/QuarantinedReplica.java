@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * <p>Immutable.
  *
- * @param topicPartition empty if the client knows no topic with this id
+ * @param topicPartition the partition by topic name; empty if the client does not know the topic id
  * @param reason which file is affected, and what is wrong with it
  */
 public record QuarantinedReplica(PartitionId partition, Optional<TopicPartition> topicPartition, String reason) {}

@@ -21,17 +21,17 @@ public record ReplicaMove(
         OptionalInt incoming,
         OptionalInt outgoing,
         Phase phase) {
-    /** The current step. */
+    /** The current phase of a move. */
     public enum Phase {
-        /** Waits for other moves to finish. */
+        /** The move is waiting for other moves to finish. */
         QUEUED,
-        /** The incoming node is copying the replica, then replaces the outgoing one. */
+        /** The incoming node is copying the replica, and will then replace the outgoing node. */
         COPYING,
         /** The move was cancelled; the incoming node is being removed again. */
         REVERTING,
-        /** A replica that is to be rebuilt is being removed from its Raft group. */
+        /** The replica is being removed from its Raft group before it is rebuilt. */
         REMOVING,
-        /** The node of a replica that is to be rebuilt is deleting the replica's files. */
+        /** The replica's files are being deleted before it is rebuilt. */
         WIPING,
         /** Only the order of the replicas changes, which needs no copying. */
         REORDERED

@@ -12,13 +12,13 @@ import java.util.OptionalInt;
  *
  * <p>Immutable.
  *
- * @param topicPartition empty if the client knows no topic with this id
+ * @param topicPartition the partition by topic name; empty if the client does not know the topic id
  * @param leader whether this replica is the leader
- * @param writable whether it is the leader and accepts records
+ * @param writable whether this replica is the leader and accepts records
  * @param leaderId the current leader, as far as this node knows
  * @param highWatermark the end of the committed records, exclusive
  * @param logEndOffset the end of this replica's log, exclusive; at least the high watermark
- * @param followers empty unless this replica is the leader
+ * @param followers the status of the followers; empty unless this replica is the leader
  */
 public record ReplicaStatus(
         PartitionId partition,
@@ -37,10 +37,10 @@ public record ReplicaStatus(
     }
 
     /**
-     * Another replica, as its leader sees it.
+     * The status of a follower, as reported by the leader.
      *
      * @param entriesBehind the follower's lag in Raft log entries, not in records
-     * @param lastContact the time since its last response to the leader
+     * @param lastContact the time since the follower's last response to the leader
      */
     public record Follower(int nodeId, long entriesBehind, Duration lastContact) {}
 }

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A change to an existing topic. What is not set stays as it is.
+ * A change to an existing topic. Properties that are not set remain unchanged.
  *
  * <p>Immutable.
  *

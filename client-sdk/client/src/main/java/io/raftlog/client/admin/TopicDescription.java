@@ -11,7 +11,7 @@ import java.util.function.ToLongFunction;
  *
  * <p>Immutable.
  *
- * @param partitions in order of their numbers
+ * @param partitions the partitions, ordered by number
  */
 public record TopicDescription(Topic topic, List<Partition> partitions) {
     public TopicDescription {
@@ -41,7 +41,8 @@ public record TopicDescription(Topic topic, List<Partition> partitions) {
     /**
      * One partition.
      *
-     * @param leaderStatus empty if there is no leader, or it did not respond in time
+     * @param leaderStatus the status of the leader replica; empty if there is no leader or the leader did not respond
+     *     in time
      * @param quarantined the nodes whose replica is quarantined, with the reason
      */
     public record Partition(

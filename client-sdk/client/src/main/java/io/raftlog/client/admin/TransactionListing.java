@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A transaction that has not ended. Readers wait for it in the partitions that it has written to.
+ * A transaction that has not completed. It holds back the last stable offset of the partitions that it has written to.
  *
  * <p>Immutable.
  *
- * @param id the transactional id of its producer
- * @param member the group member that owns it; empty for a Kafka producer
- * @param age the time since it began
+ * @param id the transactional id
+ * @param member the group member that owns the transaction; empty for a Kafka producer
+ * @param age the time since the transaction began
  * @param timeout the age at which the transaction is aborted if it is still open
- * @param partitions the partitions that it writes to; once it is committing or aborting, only those where readers still
- *     wait for it
+ * @param partitions the partitions in the transaction; while it is committing or aborting, only those that have no
+ *     transaction marker yet
  */
 public record TransactionListing(
         String id,

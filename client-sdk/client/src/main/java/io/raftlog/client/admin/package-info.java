@@ -1,4 +1,4 @@
-/** The admin client: topics, groups, nodes and placement, and the values it takes and returns. */
+/** The admin API for topics, groups, nodes and replica placement, with its argument and result types. */
 @NullMarked
 package io.raftlog.client.admin;
 

@@ -8,14 +8,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks fetched bytes: valid batches with correct CRCs, from the requested offset on, without gaps or repeats.
+ * The result of validating fetched batches. Valid batches have a correct CRC and continue from the fetch offset without
+ * gaps or duplicates.
  *
  * <p>Immutable.
  *
  * @param violation why the bytes after the valid batches were rejected; empty if all batches are valid
  */
 record BatchCheck(List<RecordBatch> batches, long nextOffset, String violation) {
-    /** @param gapsAllowed whether compaction may have removed records */
+    /**
+     * Validates the batches that were fetched from {@code offset}.
+     *
+     * @param gapsAllowed whether compaction may have removed records
+     */
     static BatchCheck of(ByteBuffer bytes, long offset, boolean gapsAllowed) {
         List<RecordBatch> good = new ArrayList<>();
         long next = offset;
@@ -45,7 +50,7 @@ record BatchCheck(List<RecordBatch> batches, long nextOffset, String violation) 
             return batch + " repeats offsets before " + next;
         }
         if (batch.baseOffset() > next && !gapsAllowed) {
-            return batch + " leaves out the offsets from " + next + " on";
+            return batch + " skips offsets starting at " + next;
         }
         return "";
     }

@@ -6,22 +6,25 @@ import io.raftlog.record.RecordBatch;
 import java.util.List;
 
 /**
- * What the fetcher passes to the reader's thread.
+ * An event that the fetcher passes to the polling thread.
  *
  * <p>Immutable.
  */
 public sealed interface FetchEvent {
-    /** Valid batches in order. The first one contains the position, or is the next one that exists. */
+    /**
+     * Validated batches, in offset order. The first batch contains the fetch offset, or follows it if compaction has
+     * left a gap.
+     */
     record Batches(TopicPartition partition, long generation, List<RecordBatch> batches) implements FetchEvent {
         public Batches {
             batches = List.copyOf(batches);
         }
     }
 
-    /** Fetching this partition has stopped. Nothing more arrives in this generation. */
+    /** Fetching of the partition has stopped because of an error. No further events follow for this generation. */
     record Failed(TopicPartition partition, long generation, Failure failure, long logStartOffset, long highWatermark)
             implements FetchEvent {}
 
-    /** Interrupts the reader's wait. */
+    /** Wakes up the polling thread if it is waiting for an event. */
     record Wakeup() implements FetchEvent {}
 }

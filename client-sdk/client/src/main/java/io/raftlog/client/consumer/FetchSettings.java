@@ -3,11 +3,11 @@ package io.raftlog.client.consumer;
 import java.time.Duration;
 
 /**
- * How much is prefetched, and how long nodes may wait for new records.
+ * The limits for prefetching and for long polls.
  *
  * <p>Immutable.
  *
- * @param partitionBytes how much of one partition is buffered before fetching it pauses
+ * @param partitionBytes the number of buffered bytes at which fetching of a partition is paused
  * @param totalBytes the limit for all bytes that are buffered or requested; it is exceeded only if a single batch is
  *     larger than the size limit of its fetch
  */

@@ -32,9 +32,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prefetches records in the background: the next fetch is in flight while the reader processes the last one.
+ * Prefetches records in the background, so that the next fetch is in flight while the application processes the
+ * previous one.
  *
- * <p>Thread-safe; its state is confined to its loop.
+ * <p>Thread-safe. The state is confined to the fetcher's event loop.
  */
 public final class Fetcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
@@ -42,7 +43,7 @@ public final class Fetcher implements AutoCloseable {
 
     private static final int MAX_FETCHES_PER_NODE = 2;
 
-    /** The most partitions that a node accepts in one fetch request. */
+    /** The maximum number of partitions that a node accepts in one fetch request. */
     private static final int MAX_PARTITIONS_PER_FETCH = 1000;
 
     private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(1);
@@ -53,7 +54,8 @@ public final class Fetcher implements AutoCloseable {
     private final EventLoop loop;
     private final BlockingQueue<FetchEvent> events = new LinkedBlockingQueue<>();
 
-    // Confined to the loop. Partitions are fetched in this order; those that were served move to the end.
+    // The fields below are confined to the event loop. This map is in fetch order: a partition moves to the end when it
+    // has been served.
     private final Map<TopicPartition, PartitionFetch> partitions = new LinkedHashMap<>();
     private final Map<NodeAddress, List<NodeFetch>> inFlight = new HashMap<>();
     private final Set<NodeAddress> failingNodes = new HashSet<>();
@@ -99,7 +101,7 @@ public final class Fetcher implements AutoCloseable {
         });
     }
 
-    /** The next event; null if there is none within the timeout. */
+    /** Returns the next event, or null if none arrives within the timeout. */
     public @Nullable FetchEvent next(Duration timeout) throws InterruptedException {
         return events.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
@@ -149,8 +151,8 @@ public final class Fetcher implements AutoCloseable {
         List<NodeFetch> others = inFlight.computeIfAbsent(node, absent -> new ArrayList<>());
         List<PartitionFetch> all = new ArrayList<>(due.subList(0, Math.min(due.size(), MAX_PARTITIONS_PER_FETCH)));
         if (others.size() >= MAX_FETCHES_PER_NODE) {
-            // The fetches to this node are long polls for other partitions, which may not return soon. So the oldest is
-            // replaced by a fetch that also includes the new partitions.
+            // The fetches in flight to this node are long polls for other partitions and may not return soon. Replace
+            // the oldest with a fetch that also includes the new partitions.
             NodeFetch oldest = others.get(0);
             oldest.cancel();
             oldest.parts.values().stream()
@@ -246,7 +248,7 @@ public final class Fetcher implements AutoCloseable {
 
         private void failed(Failure failure) {
             if (failingNodes.add(node)) {
-                LOG.warn("cannot fetch from {}, looking for other leaders: {}", node, failure);
+                LOG.warn("cannot fetch from {}, searching for new leaders: {}", node, failure);
             }
             timeouts = failure.code() == ErrorCode.TIMED_OUT ? timeouts + 1 : 0;
             router.metadata().refreshSoon();

@@ -43,7 +43,7 @@ final class PartitionFetch {
         return !inFlight && !stopped && bufferedBytes < partitionBytes && nowNanos - notBeforeNanos >= 0;
     }
 
-    /** Counts one more invalid response; false once too many came in a row. */
+    /** Counts an invalid response. Returns false once the limit of consecutive invalid responses is reached. */
     boolean mayRetryInvalid() {
         return ++invalidResponses < MAX_INVALID_RESPONSES;
     }

@@ -15,12 +15,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition on the application's side: its position, and the records that have arrived.
+ * Holds the consumer's position in one partition, and the fetched records that have not been returned yet.
  *
  * <p>Confined to the thread that polls.
  */
 public final class PartitionReader {
-    /** Receives records one by one. */
+    /** Receives the records that {@link #read} returns. */
     public interface Sink {
         void accept(Record record, int leaderEpoch);
     }
@@ -38,7 +38,11 @@ public final class PartitionReader {
     private @Nullable Record peeked;
     private FetchEvent.@Nullable Failed error;
 
-    /** @param consumedBytes called for every batch that was read to its end */
+    /**
+     * Creates a reader.
+     *
+     * @param consumedBytes called with the size of each batch that has been fully read
+     */
     public PartitionReader(TopicPartition partition, LongConsumer consumedBytes) {
         this.partition = partition;
         this.consumedBytes = consumedBytes;
@@ -50,14 +54,14 @@ public final class PartitionReader {
     }
 
     /**
-     * Advances an offset past transaction markers and compacted records: if it is the offset after the last returned
-     * record, the result is the position. Any other offset is returned unchanged.
+     * Advances an offset past transaction markers and compaction gaps. If {@code offset} directly follows the last
+     * returned record, this returns the current position. Any other offset is returned unchanged.
      */
     public long nextAfter(long offset) {
         return offset == returned ? position : offset;
     }
 
-    /** Sets the position, in a generation that was never used before, and discards what has arrived. */
+    /** Sets the position and discards all buffered records. {@code newGeneration} must not have been used before. */
     public void seek(long offset, long newGeneration) {
         position = offset;
         returned = offset;
@@ -79,14 +83,17 @@ public final class PartitionReader {
         }
     }
 
-    /** Why fetching has stopped; empty until all records that arrived before the error have been returned. */
+    /**
+     * Returns the error that stopped fetching. The error is withheld until all records fetched before it have been
+     * read.
+     */
     public Optional<FetchEvent.Failed> error() {
         return buffered.isEmpty() && current == null ? Optional.ofNullable(error) : Optional.empty();
     }
 
     /**
-     * Passes at most {@code max} records to the sink, moves the position after them, and returns their number. If a
-     * batch cannot be decoded, the records before it are passed first; then {@link #error} reports the failure.
+     * Passes at most {@code max} records to the sink, advances the position, and returns the number of records. Reading
+     * stops at a batch that cannot be decoded, and {@link #error} then reports the failure.
      */
     public int read(int max, Sink sink) {
         int count = 0;
@@ -94,7 +101,7 @@ public final class PartitionReader {
             Record record = peeked;
             RecordBatch batch = current;
             if (record == null || batch == null) {
-                throw new IllegalStateException("advanced to nothing");
+                throw new IllegalStateException("no record after a successful advance");
             }
             peeked = null;
             position = record.offset() + 1;
@@ -105,7 +112,7 @@ public final class PartitionReader {
         return count;
     }
 
-    /** Finds the next record at or after the position; false if none has arrived. */
+    /** Advances to the next record at or after the position. Returns false if no such record is buffered. */
     private boolean advance() {
         while (peeked == null) {
             RecordBatch batch = current;
@@ -131,7 +138,7 @@ public final class PartitionReader {
                         batch,
                         ErrorCode.CORRUPT_BATCH,
                         e.getMessage(),
-                        "seek to " + batch.nextOffset() + " to leave it out");
+                        "seek to " + batch.nextOffset() + " to skip it");
                 return false;
             } catch (CodecUnavailableException e) {
                 undecodable(batch, ErrorCode.UNSUPPORTED_BATCH, e.getMessage(), CodecUnavailableException.HINT);

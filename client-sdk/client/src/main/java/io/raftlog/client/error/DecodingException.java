@@ -17,7 +17,7 @@ public final class DecodingException extends RefusedException {
                 new Refusal(
                         ErrorCode.DECODING_FAILED,
                         "the " + part + " (" + sizeInBytes + " bytes) of " + topicPartition + "@" + offset
-                                + " does not fit its serde: " + cause,
+                                + " cannot be deserialized: " + cause,
                         "inspect it with keyBytes() and valueBytes(), or continue with the next record"),
                 cause);
         this.topicPartition = topicPartition;

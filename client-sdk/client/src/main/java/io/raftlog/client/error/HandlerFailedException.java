@@ -2,7 +2,7 @@ package io.raftlog.client.error;
 
 import io.raftlog.model.TopicPartition;
 
-/** The last attempt to handle a record failed, and there is no dead letter topic. */
+/** Thrown when the last attempt to handle a record has failed and there is no dead letter topic. */
 public final class HandlerFailedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -20,7 +20,7 @@ public final class OffsetOutOfRangeException extends RefusedException {
                         + (position < firstOffset
                                 ? ": " + (firstOffset - position) + " records were removed before they were read"
                                 : ": the partition ends before it"),
-                "seek to an offset that is kept, or choose OnTruncated.EARLIEST or LATEST"));
+                "seek to a valid offset, or choose OnTruncated.EARLIEST or LATEST"));
         this.topicPartition = topicPartition;
         this.position = position;
         this.firstOffset = firstOffset;

@@ -3,7 +3,7 @@ package io.raftlog.client.error;
 import io.raftlog.protocol.Refusal;
 import org.jspecify.annotations.Nullable;
 
-/** There was no response: the operation may have happened, or may still happen. */
+/** Indicates that a request got no definite response. The operation may have taken effect, or may still do so. */
 public final class OutcomeUnknownException extends RaftlogException {
     private static final long serialVersionUID = 1L;
 

@@ -5,8 +5,8 @@ import io.raftlog.protocol.Refusal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation that did not succeed. After a {@link RefusedException} it did not happen and never will; after an {@link
- * OutcomeUnknownException} it may have happened, or may still happen.
+ * The base class of failed operations. A {@link RefusedException} means that the operation has no effect. An
+ * {@link OutcomeUnknownException} means that it may have taken effect, or may still do so.
  */
 public abstract sealed class RaftlogException extends RuntimeException
         permits RefusedException, OutcomeUnknownException {
@@ -27,17 +27,17 @@ public abstract sealed class RaftlogException extends RuntimeException
         return code;
     }
 
-    /** The reason, without error code and hint: which value was refused, and the rule that it breaks. */
+    /** Returns the error message without the error code and the hint. */
     public String reason() {
         return reason;
     }
 
-    /** What to do next; may be empty. */
+    /** Returns the suggested remedy, which may be empty. */
     public String hint() {
         return hint;
     }
 
-    /** Whether the same call may succeed later without any other change. */
+    /** Returns whether retrying the same call may succeed. */
     public boolean retriable() {
         return code.retriable();
     }

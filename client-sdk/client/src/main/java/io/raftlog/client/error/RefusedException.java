@@ -3,7 +3,7 @@ package io.raftlog.client.error;
 import io.raftlog.protocol.Refusal;
 import org.jspecify.annotations.Nullable;
 
-/** The operation did not happen, and never will. */
+/** Indicates that an operation definitely failed: it had no effect and will have none later. */
 public sealed class RefusedException extends RaftlogException permits OffsetOutOfRangeException, DecodingException {
     private static final long serialVersionUID = 1L;
 

@@ -1,4 +1,4 @@
-/** The exceptions of the client. Their types say whether an operation may have happened. */
+/** The exceptions of the client. The type of an exception indicates whether the operation may have taken effect. */
 @NullMarked
 package io.raftlog.client.error;
 

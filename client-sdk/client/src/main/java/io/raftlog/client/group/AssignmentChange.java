@@ -10,14 +10,16 @@ import java.util.Set;
  * <p>Immutable.
  */
 public sealed interface AssignmentChange {
-    /** Read these partitions from now on. */
+    /** The partitions have been assigned to this member, and the consumer should start reading them. */
     record Assigned(Set<PartitionId> partitions) implements AssignmentChange {
         public Assigned {
             partitions = Set.copyOf(partitions);
         }
     }
 
-    /** Stop reading these partitions, commit, then release them: they are assigned to another member. */
+    /**
+     * The partitions are being reassigned to another member. The consumer must stop reading, commit, and release them.
+     */
     record Revoked(Set<PartitionId> partitions) implements AssignmentChange {
         public Revoked {
             partitions = Set.copyOf(partitions);
@@ -25,7 +27,8 @@ public sealed interface AssignmentChange {
     }
 
     /**
-     * The group has removed this member. Others may read these partitions already, and commits for them are refused.
+     * The group has removed this member. Other members may already own the partitions, and commits for them are
+     * refused.
      */
     record Lost(Set<PartitionId> partitions, Failure why) implements AssignmentChange {
         public Lost {

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The requests of group members to their coordinator. Futures fail with {@link
- * io.raftlog.client.routing.CallFailedException}, and complete on threads that must not be blocked.
+ * Sends the requests of group members to the group coordinator. Futures fail with
+ * {@link io.raftlog.client.routing.CallFailedException}, and complete on threads that must not be blocked.
  *
  * <p>Thread-safe.
  */
@@ -20,8 +20,8 @@ public interface CoordinatorClient {
             MemberProfile member, MemberHeartbeat heartbeat, Progress progress);
 
     /**
-     * Completes with true as soon as a heartbeat would change the member's assignment; with false after {@code
-     * maxWait}, or if the coordinator is unreachable.
+     * Long-polls for a change of the member's assignment. Completes with true as soon as a heartbeat would return a new
+     * assignment, and with false after {@code maxWait} or if the coordinator is unreachable.
      */
     CompletableFuture<Boolean> awaitAssignmentChange(MemberProfile member, Duration maxWait);
 
@@ -35,15 +35,15 @@ public interface CoordinatorClient {
             MemberIdentity member, Map<PartitionId, Long> offsets, boolean rewind);
 
     /**
-     * The committed offset of each partition. If an undecided transaction contains an offset for one of the partitions,
-     * the future completes only after that transaction is decided.
+     * Fetches the committed offset of each partition. If a pending transaction contains an offset for one of the
+     * partitions, the future completes only after that transaction has been committed or aborted.
      */
     CompletableFuture<Map<PartitionId, CommittedOffset>> committed(
             MemberIdentity member, Collection<PartitionId> partitions);
 
     /**
-     * Begins a transaction in which the member writes to these partitions. An earlier transaction of the member that is
-     * still open is aborted: once the future completes, the earlier transaction can never be committed.
+     * Begins a transaction that writes to the given partitions. If the member's previous transaction is still open, it
+     * is aborted, and can no longer be committed once the future completes.
      */
     CompletableFuture<OpenTransaction> begin(
             MemberIdentity member, Collection<PartitionId> partitions, Duration timeout);
@@ -54,7 +54,7 @@ public interface CoordinatorClient {
      */
     CompletableFuture<Void> commit(MemberIdentity member, Map<PartitionId, Long> offsets, OpenTransaction transaction);
 
-    /** Aborts a transaction, so that readers need not wait for its timeout. */
+    /** Aborts a transaction, so that it does not block consumers until it times out. */
     CompletableFuture<Void> abort(OpenTransaction transaction);
 
     /**
@@ -68,7 +68,7 @@ public interface CoordinatorClient {
     /**
      * The progress of a member's application.
      *
-     * @param idle the time since it last polled, committed, or finished a record
+     * @param idle the time since the application last polled, committed, or finished a record
      */
     record Progress(Duration idle, List<InFlight> inFlight) {
         public Progress {
@@ -76,6 +76,6 @@ public interface CoordinatorClient {
         }
     }
 
-    /** A record that the application is processing, and for how long. */
+    /** A record that is being processed, with its processing time so far. */
     record InFlight(PartitionId partition, long offset, long forMs) {}
 }

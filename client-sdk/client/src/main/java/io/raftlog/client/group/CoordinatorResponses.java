@@ -28,10 +28,10 @@ import java.util.Set;
  * IllegalArgumentException}.
  */
 final class CoordinatorResponses {
-    /** The shortest heartbeat interval that a node can be configured to. */
+    /** The lower bound of a node's heartbeat interval setting. */
     private static final Duration MIN_INTERVAL = Duration.ofMillis(10);
 
-    /** The longest heartbeat interval that a node can be configured to. */
+    /** The upper bound of a node's heartbeat interval setting. */
     private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
 
     private static final long NO_OFFSET = -1;
@@ -44,7 +44,7 @@ final class CoordinatorResponses {
         }
         // Epochs of 0 and below are reserved: in a heartbeat they mean join or leave.
         if (response.getMemberEpoch() <= MemberHeartbeat.JOIN) {
-            throw new IllegalArgumentException("a member with epoch " + response.getMemberEpoch());
+            throw new IllegalArgumentException("invalid member epoch " + response.getMemberEpoch());
         }
         return new MemberHeartbeatResponse(
                 response.getMemberEpoch(),
@@ -55,8 +55,8 @@ final class CoordinatorResponses {
     private static Duration interval(GroupHeartbeatResponse response) {
         int interval = response.getHeartbeatIntervalMs();
         if (interval < 1 || interval >= response.getSessionTimeoutMs()) {
-            throw new IllegalArgumentException(
-                    "heartbeats every " + interval + " ms in a session of " + response.getSessionTimeoutMs() + " ms");
+            throw new IllegalArgumentException("invalid heartbeat interval of " + interval
+                    + " ms for a session timeout of " + response.getSessionTimeoutMs() + " ms");
         }
         Duration requested = Duration.ofMillis(interval);
         return requested.compareTo(MIN_INTERVAL) < 0
@@ -98,7 +98,11 @@ final class CoordinatorResponses {
         return refused;
     }
 
-    /** @throws CallFailedException if the response has no valid offset for one of the partitions */
+    /**
+     * Decodes the committed offsets.
+     *
+     * @throws CallFailedException if the response has no valid offset for one of the partitions
+     */
     static Map<PartitionId, CommittedOffset> offsets(Set<PartitionId> requested, FetchOffsetsResponse response) {
         Map<PartitionId, CommittedOffset> offsets = new HashMap<>();
         for (FetchedOffset each : response.getPartitionsList()) {
@@ -118,7 +122,7 @@ final class CoordinatorResponses {
     static OpenTransaction transaction(Transaction begun) {
         int epoch = begun.getProducerEpoch();
         if (begun.getProducerId() < 0 || epoch < 0 || epoch > Short.MAX_VALUE) {
-            throw new IllegalArgumentException("producer " + begun.getProducerId() + " with epoch " + epoch);
+            throw new IllegalArgumentException("invalid producer id " + begun.getProducerId() + " or epoch " + epoch);
         }
         return new OpenTransaction(
                 begun.getTransactionalId(), new ProducerIdentity(begun.getProducerId(), (short) epoch, true));
@@ -126,7 +130,7 @@ final class CoordinatorResponses {
 
     private static Optional<Long> offset(long offset) {
         if (offset < NO_OFFSET) {
-            throw new IllegalArgumentException("offset " + offset + " is committed");
+            throw new IllegalArgumentException("invalid committed offset " + offset);
         }
         return offset == NO_OFFSET ? Optional.empty() : Optional.of(offset);
     }
@@ -135,7 +139,7 @@ final class CoordinatorResponses {
     private static void requireSame(Set<PartitionId> requested, Set<PartitionId> returned) {
         if (!requested.equals(returned)) {
             throw new IllegalArgumentException("requested " + requested.size() + " partitions, got a response for "
-                    + returned.size() + ", not the same");
+                    + returned.size() + "; the partitions do not match");
         }
     }
 }

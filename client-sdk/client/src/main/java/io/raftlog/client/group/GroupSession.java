@@ -24,22 +24,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a consumer in its group. Heartbeats are sent from a thread of its own, so they do not depend on how long the
- * application processes a record.
+ * Maintains a consumer's group membership. Heartbeats are sent from a background thread, so slow record processing does
+ * not delay them.
  *
- * <p>Thread-safe; its state is confined to its loop.
+ * <p>Thread-safe. The state is confined to the session's event loop.
  */
 public final class GroupSession implements Membership {
     private static final Logger LOG = LoggerFactory.getLogger(GroupSession.class);
     private static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * The minimum time between heartbeats that are sent ahead of the interval. Members release partitions one
-     * by one, and a coordinator that changes the assignment with each response must not cause a busy loop.
+     * The minimum time between heartbeats that are sent before the regular interval has elapsed. It prevents a busy
+     * loop when partitions are released one by one, or when every response changes the assignment.
      */
     private static final Duration MIN_HEARTBEAT_GAP = Duration.ofMillis(20);
 
-    /** The most changes that may wait for the consumer. At this limit, new assignments are ignored. */
+    /**
+     * The maximum number of assignment changes queued for the consumer. New assignments are ignored while the queue is
+     * full.
+     */
     private static final int MAX_PENDING_CHANGES = 100;
 
     private final CoordinatorClient coordinator;
@@ -52,14 +55,14 @@ public final class GroupSession implements Membership {
     private final Map<PartitionId, String> topics = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
 
-    /** Calls of {@link #confirm} that the loop has not handled yet. */
+    /** The futures of {@link #confirm} calls that the event loop has not processed yet. */
     private final Queue<CompletableFuture<Void>> queuedConfirmations = new ConcurrentLinkedQueue<>();
 
     private final Backoff backoff = new Backoff(new Random());
     private volatile int epoch;
     private volatile boolean isMember;
 
-    // Confined to the loop.
+    // The fields below are confined to the event loop.
     private final GroupSessionState state;
     private boolean longPolling;
     private final List<CompletableFuture<Void>> confirmations = new ArrayList<>();
@@ -70,6 +73,8 @@ public final class GroupSession implements Membership {
     private @Nullable Long wakeAtNanos;
 
     /**
+     * Creates the session and starts joining the group.
+     *
      * @param progress supplies the application's progress for each heartbeat
      * @param changed called on the loop when {@link #nextChange} has new changes
      */
@@ -135,13 +140,13 @@ public final class GroupSession implements Membership {
             sendIfDue();
         });
         if (terminated.isDone()) {
-            // The loop may have ended before it saw this call.
+            // The event loop may have stopped before processing this call, in which case it never completes the future.
             known.complete(null);
         }
         return known;
     }
 
-    /** The consumer has released partitions that were revoked or lost. */
+    /** Reports that the consumer has released partitions that were revoked or lost. */
     public void released(Set<PartitionId> partitions) {
         Set<PartitionId> all = Set.copyOf(partitions);
         loop.execute(() -> {
@@ -151,9 +156,8 @@ public final class GroupSession implements Membership {
     }
 
     /**
-     * Leaves the group, after the consumer has stopped reading. Completes when the coordinator has acknowledged that,
-     * or the request has failed. No heartbeats are sent afterwards. A static member keeps its partitions until its
-     * session times out.
+     * Leaves the group and stops sending heartbeats. The consumer must have stopped reading. The future completes when
+     * the leave request has succeeded or failed. A static member keeps its partitions until its session times out.
      */
     public CompletableFuture<Void> leave() {
         loop.execute(() -> {
@@ -235,15 +239,15 @@ public final class GroupSession implements Membership {
         if (!assigned.equals(response.assignment())) {
             state.requestFullHeartbeat();
         }
-        // Must be set before the consumer sees the assignment, because its requests carry the epoch.
+        // Set the epoch before publishing the assignment, because the consumer's requests carry the epoch.
         epoch = Math.max(0, state.epoch());
         publish(newChanges);
         longPoll();
     }
 
     /**
-     * Waits for assignment changes. Starts only after a heartbeat response, so that an unreachable coordinator causes
-     * no busy loop.
+     * Starts a long poll for assignment changes. This is done only after a heartbeat response, to avoid a busy loop
+     * while the coordinator is unreachable.
      */
     private void longPoll() {
         if (longPolling || state.phase() != GroupSessionState.Phase.MEMBER) {
@@ -277,7 +281,7 @@ public final class GroupSession implements Membership {
         notBeforeNanos = clock.nanoTime() + backoff.nextNanos();
         publish(state.failed(heartbeat, failure));
         if (state.phase() != GroupSessionState.Phase.REFUSED) {
-            // A final refusal is not logged, because the application receives it as an AssignmentChange.
+            // Non-retriable errors are not logged here, because they are reported to the application.
             LOG.warn("group {}: heartbeat of member {}: {}", profile.groupId(), profile.memberId(), failure);
         }
         if (heartbeat.isLeave()) {

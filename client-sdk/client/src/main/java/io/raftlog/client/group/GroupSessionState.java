@@ -54,7 +54,7 @@ final class GroupSessionState {
         return phase;
     }
 
-    /** The group generation of the last response; 0 before the first. Being fenced does not change it. */
+    /** Returns the member epoch from the last response, or 0 before the first response. Fencing does not reset it. */
     int epoch() {
         return epoch;
     }
@@ -99,9 +99,9 @@ final class GroupSessionState {
     }
 
     /**
-     * Makes the next heartbeat a full one, which gets a full response. This is needed when coordinator and member may
-     * disagree on the member's partitions: a heartbeat that timed out may still arrive later, and release partitions
-     * that the member holds again by then.
+     * Makes the next heartbeat a full one, so that the coordinator responds with the full assignment. This is needed
+     * when the coordinator and the member may disagree on the owned partitions. For example, a heartbeat that timed out
+     * can arrive late and release partitions that the member has since been assigned again.
      */
     void requestFullHeartbeat() {
         partialHeartbeats = MAX_PARTIAL_HEARTBEATS;
@@ -166,7 +166,7 @@ final class GroupSessionState {
         return changes;
     }
 
-    /** The consumer has released these partitions and commits nothing for them any more. */
+    /** Records that the consumer has released these partitions and will commit no more offsets for them. */
     List<AssignmentChange> released(Set<PartitionId> partitions) {
         for (PartitionId each : partitions) {
             if (releasing.remove(each)) {
@@ -183,7 +183,7 @@ final class GroupSessionState {
         subscription = other;
     }
 
-    /** The consumer has stopped reading all partitions. */
+    /** Starts leaving the group. The consumer must have stopped reading all partitions. */
     void leave(int leaveEpoch) {
         held.clear();
         releasing.clear();

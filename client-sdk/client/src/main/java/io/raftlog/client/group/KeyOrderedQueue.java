@@ -14,16 +14,16 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Decides which delivered record is processed next: a limited number of keys at a time, and the records of one key in
- * order, one after the other. If a record fails, its key waits for the retry; other keys continue.
+ * Schedules records for processing. Records with the same key run sequentially and in order, and a limited number of
+ * keys run concurrently. A failed record blocks only its own key until it is retried.
  *
- * <p>Confined to one thread at a time. Has no clock: callers pass the time.
+ * <p>Not thread-safe. Callers pass in the current time.
  */
 public final class KeyOrderedQueue<R> {
     /**
-     * One record to process.
+     * A record to process.
      *
-     * <p>Confined like its queue, except for the immutable partition, offset and record.
+     * <p>Not thread-safe, except for the partition, offset and record, which are immutable.
      */
     public static final class Task<R> {
         private final Lane<R> lane;
@@ -50,7 +50,7 @@ public final class KeyOrderedQueue<R> {
             return record;
         }
 
-        /** How many times processing of this record was started. */
+        /** Returns the number of processing attempts that have been started. */
         public int attempts() {
             return attempts;
         }
@@ -61,7 +61,7 @@ public final class KeyOrderedQueue<R> {
         }
     }
 
-    /** The records of one key, in order. The first one is being processed or waits to be. */
+    /** The queued records of one key, in offset order. Only the first of them can be running. */
     private static final class Lane<R> {
         final PartitionWork<R> work;
         final Object key;
@@ -79,7 +79,7 @@ public final class KeyOrderedQueue<R> {
         final Map<Object, Lane<R>> lanes = new HashMap<>();
         final List<Task<R>> started = new ArrayList<>();
         int running;
-        /** When the partition last went from idle to busy, or an attempt ended. */
+        /** The time at which an attempt last ended, or at which the partition last went from idle to busy. */
         long progressNanos;
 
         boolean leaving;
@@ -102,7 +102,7 @@ public final class KeyOrderedQueue<R> {
         this.concurrency = concurrency;
     }
 
-    /** Adds a record of a partition; offsets must grow. Records with equal keys stay in order. */
+    /** Adds a record. Offsets must increase within a partition. Records with equal keys are processed in order. */
     public void add(TopicPartition partition, long offset, Object key, R record) {
         PartitionWork<R> work = partitions.computeIfAbsent(partition, PartitionWork::new);
         work.offsets.delivered(offset);
@@ -116,7 +116,7 @@ public final class KeyOrderedQueue<R> {
         lane.queue.add(new Task<>(lane, offset, record));
     }
 
-    /** Starts the next record; empty if there is none, or too many are being processed. */
+    /** Starts and returns the next task. Returns empty if no record is ready or the concurrency limit is reached. */
     public Optional<Task<R>> next(long nowNanos) {
         while (!parked.isEmpty() && parked.element().untilNanos() - nowNanos <= 0) {
             ready.add(parked.remove().lane());
@@ -139,7 +139,7 @@ public final class KeyOrderedQueue<R> {
         return Optional.of(task);
     }
 
-    /** The record is finished; the next one of its key may start. */
+    /** Marks the task as finished, so that the next record with the same key can start. */
     public void done(Task<R> task, long nowNanos) {
         Lane<R> lane = task.lane;
         stop(lane, nowNanos);
@@ -153,7 +153,7 @@ public final class KeyOrderedQueue<R> {
         }
     }
 
-    /** The record failed and is retried after the delay. */
+    /** Schedules a failed task to be retried after the delay. */
     public void park(Task<R> task, long nowNanos, long delayNanos) {
         stop(task.lane, nowNanos);
         if (task.lane.work.leaving) {
@@ -176,7 +176,7 @@ public final class KeyOrderedQueue<R> {
                 : OptionalLong.of(parked.element().untilNanos());
     }
 
-    /** Starts no more records of the partition. True once none is being processed. */
+    /** Stops starting records of the partition. Returns true if none of its records is still running. */
     public boolean drain(TopicPartition partition) {
         PartitionWork<R> work = partitions.get(partition);
         if (work == null) {
@@ -203,10 +203,10 @@ public final class KeyOrderedQueue<R> {
         return work != null && work.leaving;
     }
 
-    /** Forgets the partition. None of its records may still be running. */
+    /** Removes the state of a partition, which must have no running records. */
     public void end(TopicPartition partition) {
         if (!drain(partition)) {
-            throw new IllegalStateException(partition + " has records in process");
+            throw new IllegalStateException(partition + " has records that are still being processed");
         }
         partitions.remove(partition);
     }
@@ -228,7 +228,10 @@ public final class KeyOrderedQueue<R> {
         return running;
     }
 
-    /** The longest time that a busy partition has gone without any attempt ending, in success or failure. */
+    /**
+     * Returns the longest time for which a partition with running records has not completed an attempt. A failed
+     * attempt counts as completed.
+     */
     public long idleNanos(long nowNanos) {
         return partitions.values().stream()
                 .filter(work -> work.running > 0)
@@ -237,7 +240,7 @@ public final class KeyOrderedQueue<R> {
                 .orElse(0);
     }
 
-    /** The first started and unfinished record of each partition. */
+    /** Returns, for each partition, the started but unfinished task with the lowest offset. */
     public List<Task<R>> oldest() {
         return partitions.values().stream()
                 .flatMap(work -> work.started.stream().min(Comparator.comparingLong(Task::offset)).stream())

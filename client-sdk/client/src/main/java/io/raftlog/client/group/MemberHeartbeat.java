@@ -11,11 +11,11 @@ import java.util.Set;
  * @param held the partitions that the member is reading, or has stopped reading but not yet released
  */
 public record MemberHeartbeat(int epoch, Extent extent, GroupSubscription subscription, Set<PartitionId> held) {
-    /** How much the heartbeat has to contain. */
+    /** The fields that a heartbeat must include. */
     public enum Extent {
-        /** Everything: the subscription changed, or the last response may have been lost. */
+        /** All fields, because the subscription changed or the last response may have been lost. */
         ALL,
-        /** The partitions, because they changed. */
+        /** The owned partitions in addition to the fields of {@link #ALIVE}, because they changed. */
         HELD,
         /** Only the member's id, epoch and progress. */
         ALIVE

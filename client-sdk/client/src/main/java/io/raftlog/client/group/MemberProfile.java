@@ -8,8 +8,8 @@ import java.util.UUID;
  *
  * <p>Immutable.
  *
- * @param instanceId the name of a static member; empty for others
- * @param progressTimeout how long its application may be idle before its partitions go to others
+ * @param instanceId the instance id of a static member; empty for a dynamic member
+ * @param progressTimeout how long the application may be idle before the member's partitions are reassigned
  */
 public record MemberProfile(
         String groupId, UUID memberId, String instanceId, String clientId, Duration progressTimeout) {

@@ -3,7 +3,7 @@ package io.raftlog.client.group;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What offset commits need to know about a group member.
+ * The view of a group membership that is needed to commit offsets.
  *
  * <p>Thread-safe.
  */
@@ -15,8 +15,8 @@ public interface Membership {
     boolean isMember();
 
     /**
-     * Sends a full heartbeat now. When the future completes, {@link #identity} is up to date, or an assignment change
-     * is pending.
+     * Sends a full heartbeat immediately. When the future completes, either {@link #identity} is up to date or an
+     * assignment change is pending.
      */
     CompletableFuture<Void> confirm();
 }

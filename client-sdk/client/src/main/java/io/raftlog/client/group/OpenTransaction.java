@@ -3,7 +3,7 @@ package io.raftlog.client.group;
 import io.raftlog.client.routing.ProducerIdentity;
 
 /**
- * A transaction of a group member. Each has a producer epoch of its own.
+ * A transaction of a group member. Each transaction has its own producer epoch.
  *
  * <p>Immutable.
  *

@@ -4,8 +4,8 @@ import java.util.OptionalLong;
 import java.util.TreeSet;
 
 /**
- * Computes the offset that may be committed when records are finished in any order: that of the first unfinished
- * record, never beyond the last delivered one.
+ * Tracks the committable offset of a partition whose records finish out of order. This is the offset of the first
+ * unfinished record, or the offset after the last delivered record if all have finished.
  *
  * <p>Confined to one thread at a time.
  */
@@ -13,25 +13,24 @@ public final class ProcessedOffsets {
     private final TreeSet<Long> inFlight = new TreeSet<>();
     private long delivered = -1;
 
-    /** The record is passed to the application; offsets must grow. */
+    /** Marks a record as delivered to the application. Offsets must increase. */
     public void delivered(long offset) {
         if (offset <= delivered) {
-            throw new IllegalArgumentException("offset " + offset + " after " + delivered);
+            throw new IllegalArgumentException(
+                    "offset " + offset + " is not greater than the last delivered offset " + delivered);
         }
         delivered = offset;
         inFlight.add(offset);
     }
 
-    /** The application has finished a record. */
+    /** Marks a delivered record as finished. */
     public void done(long offset) {
         if (!inFlight.remove(offset)) {
             throw new IllegalArgumentException("offset " + offset + " was not delivered, or is finished already");
         }
     }
 
-    /**
-     * The offset that may be committed: everything delivered before it is finished. Empty before the first delivery.
-     */
+    /** Returns the offset below which all delivered records are finished, or empty if no record was delivered. */
     public OptionalLong committable() {
         if (delivered < 0) {
             return OptionalLong.empty();

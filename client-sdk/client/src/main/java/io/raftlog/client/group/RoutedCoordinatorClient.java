@@ -31,14 +31,14 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public final class RoutedCoordinatorClient implements CoordinatorClient {
-    /** After this time a heartbeat is abandoned, and a new one with the current state is sent. */
+    /** The timeout of a heartbeat. After it, a new heartbeat with the current state is sent. */
     private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
 
     private static final int UNKNOWN_EPOCH = -1;
 
     /**
-     * The rebalance timeout, which is unlimited: a member that releases no partitions is only slow, or detects a
-     * hanging application itself through its progress timeout.
+     * The rebalance timeout sent to the coordinator. It is unlimited, because a member that is late to release
+     * partitions may only be slow, and the progress timeout already detects an application that hangs.
      */
     private static final int UNLIMITED_MS = Integer.MAX_VALUE;
 
@@ -167,7 +167,7 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
     public CompletableFuture<Map<PartitionId, CommittedOffset>> committed(
             MemberIdentity member, Collection<PartitionId> partitions) {
         if (partitions.isEmpty()) {
-            // The coordinator would take an empty request as one for all partitions.
+            // The coordinator would treat an empty request as a request for all partitions.
             return CompletableFuture.completedFuture(Map.of());
         }
         FetchOffsetsRequest request = FetchOffsetsRequest.newBuilder()

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** A consumer whose partitions the application chooses. */
+/** A consumer without a group, whose partitions are assigned manually. */
 final class AssignedConsumer<K, V> extends ReadingConsumer<K, V> {
     private static final Duration MAX_BLOCK_TIME = Duration.ofDays(1);
 
@@ -64,7 +64,7 @@ final class AssignedConsumer<K, V> extends ReadingConsumer<K, V> {
                         .filter(now -> now.id().equals(reads.topicOf(each).id()))
                         .isPresent())
                 .forEach(added::remove);
-        // Everything that can fail comes first, so that a failure changes nothing.
+        // Look up the offsets before changing any state, so that a failed lookup leaves the assignment unchanged.
         Map<TopicPartition, Long> starts = offsets.startOf(start, added);
         before.stream()
                 .filter(partition -> !wanted.contains(partition) || added.contains(partition))

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings what a consumer reads in line with what its group assigned to it. Offset lookups, commits and releases run in
- * the background, and unaffected partitions are read meanwhile.
+ * Applies the assignment changes of a consumer group to the consumer. Offset lookups, commits and releases run in the
+ * background, and unaffected partitions are read meanwhile.
  *
  * <p>Confined to the consumer's thread, except for {@link #held}.
  */
@@ -65,7 +65,7 @@ final class AssignmentReconciler<K, V> {
         this.clock = clock;
     }
 
-    /** The start offsets of newly assigned partitions, being looked up. */
+    /** A pending lookup of the start offsets of newly assigned partitions. */
     private final class Lookup {
         final Set<PartitionId> partitions;
         CompletableFuture<List<StartOffsets.Start>> result;
@@ -92,7 +92,10 @@ final class AssignmentReconciler<K, V> {
         CompletableFuture<Void> committed;
     }
 
-    /** Makes all progress that needs no waiting. If a listener throws, the exception is rethrown at the end. */
+    /**
+     * Advances the reconciliation as far as possible without blocking. If a rebalance listener throws, the exception is
+     * rethrown after all steps have run.
+     */
     void reconcile() {
         Callbacks callbacks = new Callbacks();
         AssignmentChange change = membership.nextChange();
@@ -109,8 +112,8 @@ final class AssignmentReconciler<K, V> {
     }
 
     /**
-     * Whether a lookup or a revocation is in progress. The consumer then polls more often, because not every step wakes
-     * it.
+     * Returns whether a lookup or a revocation is in progress. The consumer then uses a shorter poll interval, because
+     * not every step triggers a wakeup.
      */
     boolean isRebalancing() {
         return !lookups.isEmpty() || !revocations.isEmpty();
@@ -248,7 +251,7 @@ final class AssignmentReconciler<K, V> {
     private Revocation revocationOf(OwnedPartition partition) {
         Revocation found = revocations.get(partition);
         if (found == null) {
-            throw new IllegalStateException(partition + " is not leaving");
+            throw new IllegalStateException(partition + " is not being revoked");
         }
         return found;
     }
@@ -278,7 +281,9 @@ final class AssignmentReconciler<K, V> {
         partitions.forEach(partition -> revocationOf(partition).committed = committed);
     }
 
-    /** Like {@link #committable}, without revoked partitions: after their last commit they belong to another member. */
+    /**
+     * Like {@link #committable}, but excludes partitions that are being revoked, which may already have a new owner.
+     */
     Map<OwnedPartition, Long> committableUnlessRevoked() {
         return committable(held.values().stream()
                 .filter(partition -> !revocations.containsKey(partition))
@@ -286,8 +291,8 @@ final class AssignmentReconciler<K, V> {
     }
 
     /**
-     * The offsets to commit for those partitions that have processed, uncommitted records. An offset is never below the
-     * last commit, and never skips a record that was not delivered.
+     * Returns the offsets to commit for the partitions that have processed but uncommitted records. An offset is never
+     * lower than the last committed one, and never skips an undelivered record.
      */
     Map<OwnedPartition, Long> committable(Iterable<OwnedPartition> partitions) {
         Map<OwnedPartition, Long> offsets = new HashMap<>();
@@ -308,7 +313,7 @@ final class AssignmentReconciler<K, V> {
         held.remove(partition.name(), partition);
     }
 
-    /** Runs all listener calls, even if one throws. */
+    /** Invokes rebalance listeners and defers their exceptions, so that one failure does not skip the other calls. */
     private static final class Callbacks {
         private @Nullable Throwable first;
 

@@ -31,10 +31,11 @@ final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCl
     DeadLetters(ClusterRouter router, String groupId, Optional<String> topic) {
         this.groupId = groupId;
         if (topic.isPresent()) {
-            // Fails now if the topic does not exist, not when the first record fails.
+            // Fail fast if the topic does not exist, rather than when the first record fails.
             Failures.await(router.metadata().topic(topic.get()));
             this.topic = topic.get();
-            // This object closes the producer itself, once no record can fail any more.
+            // The producer is not registered with the client, because it must stay open until all records have
+            // finished.
             this.producer = new TypedProducerBuilder<>(
                             router, Serdes.bytes(), Serdes.bytes(), ConcurrentHashMap.newKeySet())
                     .build();
@@ -64,7 +65,7 @@ final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCl
         }
     }
 
-    /** The record to write for a failed one, as {@link DeadLetter} describes it. */
+    /** Creates the dead letter for a failed record, in the format described by {@link DeadLetter}. */
     static ProducerRecord<byte[], byte[]> deadLetter(
             String deadLetterTopic, String groupId, ConsumerRecord<?, ?> record, int attempts, Throwable reason) {
         List<Header> headers = new ArrayList<>(record.headers());

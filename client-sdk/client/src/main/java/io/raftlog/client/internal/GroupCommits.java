@@ -35,7 +35,9 @@ final class GroupCommits implements OffsetCommits {
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
     /**
-     * @param stillHeld whether the member has had the partition without interruption; called from any thread
+     * Creates the committer of a member.
+     *
+     * @param stillHeld tests whether the member has owned a partition without interruption; called from any thread
      * @param timeout how long a commit is retried
      */
     GroupCommits(
@@ -59,10 +61,10 @@ final class GroupCommits implements OffsetCommits {
 
     /**
      * Commits the offsets only if the member has owned all their partitions without interruption. A member that lost a
-     * partition and got it back has dropped its output, and reads the records again. Committing its earlier offsets
-     * would skip these records, and committing its earlier transaction would duplicate their output.
+     * partition and regained it has discarded its output and reads the records again. Committing the earlier offsets
+     * would skip those records, and committing the earlier transaction would duplicate their output.
      *
-     * @param transaction committed together with the offsets; null if the records have no output
+     * @param transaction the transaction to commit atomically with the offsets; null if the records have no output
      */
     CompletableFuture<Void> commitIfStillHeld(
             Map<OwnedPartition, Long> offsets, @Nullable OpenTransaction transaction) {
@@ -98,10 +100,13 @@ final class GroupCommits implements OffsetCommits {
         return coordinator.abort(transaction);
     }
 
-    /** The committed offsets of those partitions that the member still owns; 0 for a partition without a commit. */
+    /**
+     * Fetches the committed offsets of the given partitions, omitting those that the member no longer owns. A partition
+     * without a committed offset maps to 0.
+     */
     CompletableFuture<Map<OwnedPartition, Long>> committed(Collection<OwnedPartition> partitions) {
-        // The identity is read before ownership is checked: a member rejoins with a new epoch only after it has
-        // released the partitions that it lost.
+        // Read the identity before checking ownership. A member rejoins with a new epoch only after releasing its lost
+        // partitions, so the new epoch is never used for a lost partition.
         MemberIdentity identity = membership.identity();
         Map<PartitionId, OwnedPartition> owned = new HashMap<>();
         partitions.stream().filter(stillHeld).forEach(partition -> owned.put(partition.id(), partition));
@@ -117,7 +122,7 @@ final class GroupCommits implements OffsetCommits {
         });
     }
 
-    /** One attempt to commit. Returns the partitions that were refused. */
+    /** Sends one commit attempt, and completes with the failures of the refused partitions. */
     private interface Request {
         CompletableFuture<Map<PartitionId, Failure>> send(MemberIdentity identity, Map<PartitionId, Long> offsets);
     }
@@ -152,7 +157,10 @@ final class GroupCommits implements OffsetCommits {
                     .thenCompose(result -> result);
         }
 
-        /** The epoch changes with every rebalance, so a stale epoch does not prove that the member is fenced. */
+        /**
+         * Refreshes the member epoch and retries. The epoch changes with every rebalance, so a stale epoch does not
+         * prove that the member is fenced.
+         */
         private CompletableFuture<Void> retryWithNewEpoch(
                 Map<OwnedPartition, Long> offsets, int attempt, Failure failure) {
             return membership
@@ -182,7 +190,7 @@ final class GroupCommits implements OffsetCommits {
                     .orElseGet(() -> refused.values().iterator().next()));
             if (first.code() == ErrorCode.PARTITION_NOT_OWNED
                     && offsets.keySet().stream().anyMatch(stillHeld)) {
-                // The member still believes that it owns the partition. A full heartbeat makes it learn otherwise.
+                // The member's assignment is out of date. A full heartbeat fetches the current one.
                 membership.confirm();
             }
             // The coordinator validates an offset at the partition's leader, which may be unavailable during an

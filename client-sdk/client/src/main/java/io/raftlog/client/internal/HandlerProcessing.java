@@ -23,12 +23,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /**
- * Runs a record handler on threads of its own.
+ * Runs a record handler on a pool of worker threads.
  *
  * <p>Thread-safe.
  */
 final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
-    /** Handles records after the handler's last attempt. */
+    /** Callbacks for records that the handler has finished with or given up on. */
     interface Results<K, V> {
         /** Called when the last retry of a record has failed. If this method throws, the subscription stops. */
         void failed(ConsumerRecord<K, V> record, int attempts, Throwable why) throws Exception;
@@ -55,14 +55,14 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     private final CompletableFuture<Void> stopRequested = new CompletableFuture<>();
     private volatile Runnable progressed = () -> {};
 
-    // Guarded by this object's monitor, like the queue.
+    // The fields below and the work queue are guarded by this object's monitor.
     private long permits;
     private boolean stopped;
     private long retryAtNanos;
     private boolean retryScheduled;
 
     /**
-     * Starts no thread before the first record is delivered.
+     * Creates the dispatcher for a handler. No thread is started until the first record is delivered.
      *
      * @param laneOf gives the ordering key of a record; records of a partition with equal keys are processed in order
      * @param permits how many records may be started before {@link #permit} is called
@@ -91,12 +91,12 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         return name;
     }
 
-    /** Completes when the subscription must stop; exceptionally if the reason is a failure. */
+    /** Completes when the subscription must stop. It completes exceptionally if the cause is a failure. */
     CompletableFuture<Void> stopRequested() {
         return stopRequested;
     }
 
-    /** The lane of a record is its key; records without a key share one. */
+    /** Returns the ordering key of a record, which is its key. All records without a key share one ordering key. */
     static Object keyOf(ConsumerRecord<?, ?> record) {
         byte[] key = record.keyBytes();
         return key == null ? "no key" : ByteBuffer.wrap(key);
@@ -164,19 +164,19 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         } catch (Exception e) {
             failed(task, e);
         } catch (Error e) {
-            // An Error is not retried: it would affect the next attempt and other records, too.
+            // An Error is not retried, because it would most likely affect the next attempt and other records too.
             abort(task, e);
             throw e;
         }
     }
 
     private void failed(Task<ConsumerRecord<K, V>> task, Exception why) {
-        // The same bytes will fail to decode next time, too.
+        // A decoding failure is not retried, because it is deterministic.
         if (!(why instanceof DecodingException)
                 && task.attempts() <= options.retryDelays().size()) {
             Duration delay = options.retryDelays().get(task.attempts() - 1);
             synchronized (this) {
-                // The retry needs no new permit.
+                // Return the permit, so that the retry does not count as another record.
                 permits = permits == Long.MAX_VALUE ? permits : permits + 1;
                 work.park(task, timer.clock().nanoTime(), delay.toNanos());
             }
@@ -219,7 +219,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         }
     }
 
-    /** Starts no further records, waits for those being processed, and ends the worker threads. */
+    /** Stops dispatching records, waits for the running handler calls, and shuts down the worker threads. */
     synchronized void shutdown() {
         stop();
         boolean interrupted = false;
@@ -236,7 +236,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         }
     }
 
-    /** Starts no further records. */
+    /** Stops dispatching records. */
     synchronized void stop() {
         stopped = true;
     }

@@ -10,10 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A group member that passes its records to a handler: one thread reads, others process. */
+/** A group member that passes its records to a handler. One thread polls, and worker threads run the handler. */
 final class HandlerSubscription<K, V> implements Subscription {
     private static final Logger LOG = LoggerFactory.getLogger(HandlerSubscription.class);
-    /** How often paused partitions are checked for whether they may resume. */
+    /** The interval at which paused partitions are checked and, if possible, resumed. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final SubscribedConsumer<K, V> consumer;

@@ -16,7 +16,11 @@ final class OwnedPartition {
     private final CachedTopic topic;
     private final AtomicLong committed;
 
-    /** @param committed the committed offset when the partition was assigned; 0 if there was none */
+    /**
+     * Creates the state of a newly assigned partition.
+     *
+     * @param committed the committed offset when the partition was assigned; 0 if there was none
+     */
     OwnedPartition(PartitionId id, TopicPartition name, CachedTopic topic, long committed) {
         this.id = id;
         this.name = name;

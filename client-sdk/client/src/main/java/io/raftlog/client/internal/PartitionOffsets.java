@@ -24,7 +24,7 @@ final class PartitionOffsets {
         this.router = router;
     }
 
-    /** The topic of the partition, which must exist. */
+    /** Returns the metadata of the partition's topic. Throws if the partition does not exist. */
     CachedTopic topicOf(TopicPartition partition) {
         return Failures.await(router.metadata().topicOf(partition));
     }

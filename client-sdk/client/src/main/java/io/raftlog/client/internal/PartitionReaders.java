@@ -29,7 +29,7 @@ import java.util.Set;
  * <p>Confined to the consumer's thread, except for {@link #wakeup} and {@link #close}.
  */
 final class PartitionReaders<K, V> {
-    /** The settings that concern reading. */
+    /** The consumer settings that this class uses. */
     record Options(OnTruncated onTruncated, int maxPollRecords) {}
 
     private final Fetcher fetcher;
@@ -37,7 +37,7 @@ final class PartitionReaders<K, V> {
     private final Serde<K> keys;
     private final Serde<V> values;
 
-    /** In round-robin order: the first partition is served next. */
+    /** The assigned partitions in round-robin order. The first one is served next. */
     private final Map<TopicPartition, Read> reads = new LinkedHashMap<>();
 
     private long generations;
@@ -81,7 +81,7 @@ final class PartitionReaders<K, V> {
         }
     }
 
-    /** Returns no more records of the partition. Its position stays available. */
+    /** Stops fetching and returning records of the partition, but keeps its position. */
     void suspend(TopicPartition partition) {
         require(partition).suspended = true;
         fetcher.stop(partition);
@@ -97,7 +97,7 @@ final class PartitionReaders<K, V> {
 
     void seek(TopicPartition partition, long offset) {
         Read target = require(partition);
-        // A generation must never repeat for a partition, or late responses would be accepted.
+        // Each seek uses a new generation, so that late responses for an earlier position are discarded.
         target.reader.seek(offset, ++generations);
         if (!target.suspended) {
             fetcher.read(partition, target.topic, generations, offset);
@@ -125,12 +125,12 @@ final class PartitionReaders<K, V> {
     private Read require(TopicPartition partition) {
         Read found = reads.get(partition);
         if (found == null) {
-            throw new IllegalStateException(partition + " is not assigned; assigned are " + reads.keySet());
+            throw new IllegalStateException(partition + " is not assigned; the assignment is " + reads.keySet());
         }
         return found;
     }
 
-    /** The records that have arrived; waits at most {@code wait} if there are none. */
+    /** Returns the buffered records, waiting at most {@code wait} if there are none. */
     ConsumerRecords<K, V> next(Duration wait) throws InterruptedException {
         drainEvents(wait);
         throwErrors();

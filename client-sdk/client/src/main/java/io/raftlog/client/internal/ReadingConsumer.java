@@ -76,7 +76,7 @@ abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
         try {
             return reads.next(wait);
         } catch (InterruptedException e) {
-            // Handled like a wakeup: poll returns, and its caller finds the interrupt flag set.
+            // Treat the interrupt as a wakeup: poll returns with the interrupt flag set.
             Thread.currentThread().interrupt();
             wakeupRequested.set(true);
             return new ConsumerRecords<>(Map.of());
@@ -168,7 +168,7 @@ abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
         return guard.call(action);
     }
 
-    /** Idempotent. A poll on another thread is woken up first. */
+    /** Closes the consumer, first waking up a poll on another thread. Calling it again has no effect. */
     @Override
     public final void close() {
         synchronized (open) {

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serializes records and chooses their partitions.
  *
- * <p>Thread-safe, if the serdes are.
+ * <p>Thread-safe if the serdes are thread-safe.
  *
  * @param anyPartition chooses the partition for records that have neither a partition nor a key
  */
 record RecordEncoder<K, V>(
         Serde<K> keys, Serde<V> values, Partitioner partitioner, ToIntFunction<CachedTopic> anyPartition) {
-    /** The same partitions as Kafka's clients choose. */
+    /** The default partitioner, which is compatible with Kafka's. */
     static final Partitioner BY_KEY = (topic, key, count) -> KeyPartitioner.partitionFor(key, count);
 
     /** A copy of this encoder with other serdes. */
@@ -33,7 +33,11 @@ record RecordEncoder<K, V>(
         return new RecordEncoder<>(otherKeys, otherValues, partitioner, anyPartition);
     }
 
-    /** @throws CallFailedException if the topic has no such partition */
+    /**
+     * Serializes the record and chooses its partition.
+     *
+     * @throws CallFailedException if the topic has no such partition
+     */
     EncodedRecord encode(ProducerRecord<K, V> record, CachedTopic topic) {
         K key = record.key();
         V value = record.value();

@@ -14,18 +14,18 @@ interface RecordProcessing<K, V> {
     void delivered(ConsumerRecords<K, V> records);
 
     /**
-     * The offset that may be committed automatically: all records delivered before it are processed. Empty if there is
-     * no such offset yet.
+     * Returns the offset below which all delivered records are processed, which is safe to commit automatically.
+     * Returns empty if there is no such offset yet.
      */
     OptionalLong processed(TopicPartition partition);
 
     /** The offset after the last delivered record. */
     OptionalLong delivered(TopicPartition partition);
 
-    /** Starts no more records of the partition. True once none is being processed. */
+    /** Stops starting records of the partition. Returns true if none of its records is still being processed. */
     boolean drain(TopicPartition partition);
 
-    /** Forgets the partition. */
+    /** Removes the state of a partition that is no longer assigned. */
     void ended(TopicPartition partition);
 
     /** The oldest unfinished record of each partition. May be called from any thread. */
@@ -37,6 +37,6 @@ interface RecordProcessing<K, V> {
      */
     long idleNanos(long nowNanos);
 
-    /** A record that is being processed, and since when, by the client's clock. */
+    /** A record that is being processed, with its start time on the client's clock. */
     record InFlight(long offset, long sinceNanos) {}
 }

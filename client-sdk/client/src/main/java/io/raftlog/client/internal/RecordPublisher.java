@@ -9,7 +9,10 @@ import java.util.Objects;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
 
-/** Creates a group member for each subscriber and passes on as many records as were requested. */
+/**
+ * A publisher that creates a group member for each subscriber, and delivers records according to the subscriber's
+ * demand.
+ */
 final class RecordPublisher<K, V> implements Flow.Publisher<ConsumerRecord<K, V>> {
     private static final HandlerOptions IN_ORDER = HandlerOptions.defaults().withRetryDelays();
 
@@ -17,7 +20,11 @@ final class RecordPublisher<K, V> implements Flow.Publisher<ConsumerRecord<K, V>
     private final ClientTimer timer;
     private final Function<HandlerProcessing<K, V>, HandlerSubscription<K, V>> join;
 
-    /** @param join joins the group, and returns a subscription that has not begun */
+    /**
+     * Creates a publisher.
+     *
+     * @param join joins the group, and returns a subscription that has not been started yet
+     */
     RecordPublisher(
             String groupId, ClientTimer timer, Function<HandlerProcessing<K, V>, HandlerSubscription<K, V>> join) {
         this.groupId = groupId;

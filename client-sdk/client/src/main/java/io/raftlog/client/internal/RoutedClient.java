@@ -23,7 +23,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** A client on one router. Owns the producers and consumers it created. */
+/** The client implementation, based on a {@link ClusterRouter}. It owns the producers and consumers that it creates. */
 public final class RoutedClient implements RaftlogClient {
     private static final long IDLE_CALLBACK_THREAD_SECONDS = 10;
 
@@ -44,7 +44,7 @@ public final class RoutedClient implements RaftlogClient {
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
                 DaemonThreads.named("raftlog-client-callbacks"),
-                // After closing, callbacks run on the thread that has the response, so no future stays incomplete.
+                // After shutdown, callbacks run on the calling thread, so that every future still completes.
                 (task, closed) -> task.run());
         this.admin = new RoutedAdmin(router, callbacks);
     }
@@ -53,7 +53,7 @@ public final class RoutedClient implements RaftlogClient {
         return connect(config, ClientClock.SYSTEM, RoutedCoordinatorClient::new);
     }
 
-    /** For tests that replace the clock or the group coordinator. */
+    /** Connects with a custom clock and coordinator client. Visible for testing. */
     public static RoutedClient connect(
             ClientConfig config, ClientClock clock, Function<ClusterRouter, CoordinatorClient> coordinator) {
         try {

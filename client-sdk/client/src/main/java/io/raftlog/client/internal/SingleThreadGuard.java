@@ -7,7 +7,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Detects that two threads use an object that is confined to one at a time. */
+/** Detects concurrent use of an object that only one thread at a time may use. */
 final class SingleThreadGuard {
     private static final long POLL_INTERVAL_NANOS = Duration.ofMillis(1).toNanos();
 

@@ -22,9 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Finds where a group member begins to read newly assigned partitions. It begins at the committed offset if there is
- * one. Otherwise it begins at the first record if the partition was added after the group began to read the topic, and
- * else where {@link StartFrom} says.
+ * Determines the start offsets of a group member's newly assigned partitions. The committed offset is used if there is
+ * one. Without it, a partition that was added after the group began to read the topic starts at its first record, and
+ * any other partition starts as {@link StartFrom} specifies.
  *
  * <p>Thread-safe.
  */
@@ -53,7 +53,7 @@ final class StartOffsets {
     }
 
     /**
-     * Where to begin.
+     * The start offset of a partition.
      *
      * @param found whether the offset came from a lookup that could give another result later, and so must be committed
      */
@@ -89,7 +89,10 @@ final class StartOffsets {
         return starts;
     }
 
-    /** The topic with this id. The cached topic of that name may be an older one, which must not be read. */
+    /**
+     * Returns the metadata of the partition's topic. The cache is bypassed if its entry is for a deleted topic with the
+     * same name, or lacks the partition.
+     */
     private CachedTopic topic(TopicPartition name, PartitionId id) {
         CachedTopic known = Failures.await(router.metadata().topic(name.topic()));
         if (!has(known, id)) {

@@ -207,7 +207,10 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
         });
     }
 
-    /** Commits all delivered records, even those of lost partitions: the coordinator's refusal names the new owner. */
+    /**
+     * Commits the offsets of all delivered records. Lost partitions are included, so that the application gets the
+     * coordinator's error, which names the new owner.
+     */
     private CompletableFuture<Void> commitDelivered() {
         activeAtNanos = router.clock().nanoTime();
         Map<OwnedPartition, Long> offsets = new HashMap<>();
@@ -233,8 +236,8 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     /**
-     * The owned partition of this name. If it is not assigned to this member, returns a stand-in, so that the request
-     * is sent anyway and the coordinator's refusal names the owner.
+     * Returns the state of an owned partition. For a partition that this member does not own, returns a placeholder, so
+     * that the request is still sent and the coordinator's error names the owner.
      */
     private OwnedPartition partition(TopicPartition name) {
         OwnedPartition owned = held.get(name);

@@ -28,17 +28,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits the offsets of a group member atomically with the output of the records before them. The coordinator refuses
+ * Commits the offsets of a group member atomically with the output of the processed records. The coordinator refuses
  * the whole transaction of a member that has lost one of the partitions.
  *
- * <p>Output stays in memory until it is committed. So after a failure the next commit includes it again, and no record
- * is processed a second time by this member. If the outcome of a commit is unknown, the committed offsets show whether
- * it succeeded.
+ * <p>Output is kept in memory until it is committed. After a failed commit, the next commit resends that output, so
+ * this member does not process the records again. If the outcome of a commit is unknown, the committed offsets show
+ * whether it succeeded.
  *
  * <p>Thread-safe.
  */
 final class TransactionalCommits implements OffsetCommits {
-    /** Limits how long a crashed member blocks the readers of its output and the next owner of its partitions. */
+    /**
+     * The timeout limits how long a crashed member's transaction blocks the consumers of its output and the next owner
+     * of its partitions.
+     */
     private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(10);
 
     private static final int BATCH_BYTES = 64 << 10;
@@ -52,13 +55,15 @@ final class TransactionalCommits implements OffsetCommits {
     private final Executor executor;
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
-    /** The offsets in a transaction that may have been committed. Confined to one commit at a time. */
+    /** The offsets of a transaction whose outcome is unknown. Accessed only by the commit in progress. */
     private Map<OwnedPartition, Long> inDoubt = Map.of();
 
     /**
+     * Creates the committer of a member.
+     *
      * @param sender a transactional sender, used by this object only
      * @param stop called with the reason if the output can never be written
-     * @param executor runs commits, which block
+     * @param executor runs the commits, which are blocking tasks
      */
     TransactionalCommits(
             GroupCommits commits,
@@ -138,7 +143,8 @@ final class TransactionalCommits implements OffsetCommits {
     }
 
     /**
-     * A failure that names the deleted output topic, if there is one. A node's error has only the id of such a topic.
+     * Returns a failure that names the deleted output topic, if there is one. The node's own error contains only the
+     * topic id.
      */
     private Optional<Failure> deletedTopic(List<EncodedRecord> records) {
         return records.stream()
@@ -149,7 +155,7 @@ final class TransactionalCommits implements OffsetCommits {
                 .findFirst();
     }
 
-    /** Waits until all records are on disk on a majority. */
+    /** Sends the records in the transaction, and waits until all are acknowledged. */
     private void send(List<EncodedRecord> records, OpenTransaction transaction) {
         sender.begin(transaction.producer());
         Refusals refusals = new Refusals();
@@ -170,7 +176,7 @@ final class TransactionalCommits implements OffsetCommits {
         return new CallFailedException(failure);
     }
 
-    /** Whether the same records would be refused in another transaction, too. */
+    /** Returns whether the failure is permanent, so that a new transaction would fail in the same way. */
     private static boolean isFatal(Failure failure) {
         return switch (failure.code()) {
             case INVALID_TRANSACTION_STATE, STALE_PRODUCER_EPOCH, UNKNOWN_PRODUCER -> false;
@@ -199,7 +205,7 @@ final class TransactionalCommits implements OffsetCommits {
         inDoubt = Map.of();
     }
 
-    /** The outcomes of the records of a transaction. */
+    /** Collects the most severe failure among the records of a transaction. */
     private static final class Refusals implements DeliveryCallback {
         private @Nullable Failure worst;
 
@@ -208,7 +214,8 @@ final class TransactionalCommits implements OffsetCommits {
 
         @Override
         public synchronized void failed(Failure failure) {
-            // After the first failure, later records fail only because the transaction is incomplete.
+            // Keep the first failure unless a fatal one follows. Later failures are usually just consequences of the
+            // first.
             if (worst == null || (!isFatal(worst) && isFatal(failure))) {
                 worst = failure;
             }

@@ -52,7 +52,11 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     private RebalanceListener listener = RebalanceListener.NONE;
     private Duration progressTimeout = Duration.ofMinutes(5);
 
-    /** @param executor runs background tasks that may block */
+    /**
+     * Creates a builder with the default settings.
+     *
+     * @param executor runs background tasks that may block
+     */
     TypedConsumerBuilder(
             ClusterRouter router,
             Serde<K> keys,
@@ -230,7 +234,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
 
     private HandlerSubscription<K, V> subscription(
             HandlerProcessing<K, V> work, GroupOptions options, AutoCloseable resource) {
-        // The subscription closes the consumer, so the client must not.
+        // The consumer is not registered with the client, because the subscription closes it.
         return new HandlerSubscription<>(
                 subscribed(work, ConcurrentHashMap.newKeySet(), options), work, resource, open);
     }

@@ -62,7 +62,8 @@ final class TypedProducer<K, V> implements Producer<K, V> {
             CompletableFuture<RecordMetadata> future = sendOrFail(record, topic.get(), 0);
             return isBufferFull(future) ? Optional.empty() : Optional.of(future);
         }
-        // The lookup runs in the background. A later trySend uses its result: the topic, or the lookup's error.
+        // The topic lookup runs in the background. A later call of trySend finds the topic cached, or reports the
+        // lookup's error.
         CompletableFuture<CachedTopic> lookup = lookups.computeIfAbsent(
                 record.topic(), name -> router.metadata().topic(name));
         if (!lookup.isDone()) {
@@ -98,7 +99,7 @@ final class TypedProducer<K, V> implements Producer<K, V> {
         if (sender.inCallback() && !lookup.isDone()) {
             throw new CallFailedException(Failure.of(
                     ErrorCode.NOT_SENT,
-                    "topic \"" + name + "\" is not looked up yet, and a callback cannot wait for that",
+                    "topic \"" + name + "\" is not cached yet, and a callback cannot block for the lookup",
                     "send to it from another thread first"));
         }
         try {

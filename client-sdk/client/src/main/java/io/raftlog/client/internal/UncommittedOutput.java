@@ -34,7 +34,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
     private final String groupId;
     private final Optional<String> deadLetterTopic;
 
-    /** The output by the offset of its input record. A record without output has an empty list. */
+    /** The uncommitted output, by input partition and input offset. A record without output maps to an empty list. */
     private final Map<TopicPartition, SortedMap<Long, List<EncodedRecord>>> written = new HashMap<>();
 
     UncommittedOutput(
@@ -48,7 +48,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
         this.encoder = encoder;
         this.groupId = groupId;
         this.deadLetterTopic = deadLetterTopic;
-        // Fails now if the topic does not exist, not when the first record fails.
+        // Fail fast if the topic does not exist, rather than when the first record fails.
         deadLetterTopic.ifPresent(topic -> Failures.await(router.metadata().topic(topic)));
     }
 
@@ -75,7 +75,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
                 .put(record.offset(), output);
     }
 
-    /** The output of the records before these offsets, in the offset order of each partition. */
+    /** Returns the output of all input records below the given offsets, in offset order within each partition. */
     synchronized List<EncodedRecord> before(Map<OwnedPartition, Long> offsets) {
         List<EncodedRecord> output = new ArrayList<>();
         offsets.forEach(
@@ -83,7 +83,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
         return output;
     }
 
-    /** Drops the output of the records before these offsets, which are committed. */
+    /** Discards the output of all input records below the given offsets, after they have been committed. */
     synchronized void committed(Map<OwnedPartition, Long> offsets) {
         offsets.forEach((partition, offset) -> before(partition, offset).clear());
     }
@@ -117,8 +117,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
             }
             synchronized (this) {
                 if (ended) {
-                    throw new IllegalStateException(
-                            "the processor has returned: what it sends after that would not be committed");
+                    throw new IllegalStateException("the processor has returned; records cannot be sent after that");
                 }
                 records.add(encoded);
             }

@@ -8,8 +8,8 @@ import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 
 /**
- * Pools the arrays of finished batches, because a new array has to be zeroed first. The pool keeps a few arrays of each
- * size that a growing batch uses, in total at most an eighth of the producer's buffer size.
+ * A pool of byte arrays for batches, which avoids the cost of zeroing new arrays. It keeps a few arrays of each size
+ * that a growing batch uses. Their total size is at most an eighth of the producer's buffer size.
  *
  * <p>Thread-safe.
  */
@@ -19,7 +19,7 @@ final class BatchArrays implements ByteArrays {
     private final Map<Integer, Queue<byte[]>> free = new HashMap<>();
 
     BatchArrays(int batchBytes, long bufferBytes) {
-        // The array sizes below a full batch add up to less than twice the size of a full batch.
+        // The sizes double, so all smaller sizes together need less than twice the space of a full batch.
         int perLength = (int) Math.max(1, Math.min(1_000, bufferBytes / BUFFER_PER_LENGTH / batchBytes));
         for (int length = RecordBatchBuilder.FIRST_CAPACITY; length < batchBytes; length *= 2) {
             free.put(length, new ArrayBlockingQueue<>(perLength));

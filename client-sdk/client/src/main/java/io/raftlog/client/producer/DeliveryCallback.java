@@ -2,11 +2,11 @@ package io.raftlog.client.producer;
 
 import io.raftlog.client.routing.Failure;
 
-/** Receives the outcome of a record, once. Called on the sender's loop: must be short and must not block. */
+/** Receives the outcome of a record exactly once. The methods run on the sender's event loop and must not block. */
 public interface DeliveryCallback {
-    /** The record is on disk on a majority, at this offset. */
+    /** Called when the record has been committed at the given offset. */
     void appended(long offset, boolean duplicate);
 
-    /** The record was not written if the failure is definite; otherwise it may have been. */
+    /** Called when delivery has failed. Unless the failure is definite, the record may have been written. */
     void failed(Failure failure);
 }

@@ -5,7 +5,7 @@ import io.raftlog.protocol.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the failures of a partition's undelivered batches. They include the last error that a node returned.
+ * Builds the failures of a partition's undelivered batches. Each failure includes the last error that a node returned.
  *
  * <p>Confined to the sender's loop.
  */
@@ -13,7 +13,7 @@ final class DeliveryFailures {
     private final String partitionName;
     private @Nullable Failure last;
 
-    /** @param partitionName the partition's name in messages */
+    /** @param partitionName the partition name to use in error messages */
     DeliveryFailures(String partitionName) {
         this.partitionName = partitionName;
     }
@@ -38,7 +38,7 @@ final class DeliveryFailures {
     Failure timedOut(ProducerBatch batch) {
         return Failure.of(
                 ErrorCode.TIMED_OUT,
-                partitionName + " gave no definite answer within the delivery timeout" + attemptsOf(batch),
+                partitionName + " gave no definite response within the delivery timeout" + attemptsOf(batch),
                 "check the topic before sending the record again, or accept a duplicate");
     }
 
@@ -59,7 +59,7 @@ final class DeliveryFailures {
                 hint.isEmpty() ? "is a majority of the partition's replicas running?" : hint);
     }
 
-    /** The failure of a batch that is refused only because an earlier one was abandoned. */
+    /** Creates the failure of a batch that is refused only because an earlier batch failed with an unknown outcome. */
     Failure afterAbandoned(Failure earlier) {
         return Failure.of(
                 earlier.code(),

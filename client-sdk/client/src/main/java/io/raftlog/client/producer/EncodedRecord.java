@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record as bytes, with the partition that it goes to.
+ * A serialized record with its target partition.
  *
- * <p>Immutable, if the buffers are not written to.
+ * <p>Immutable as long as the buffers are not modified.
  */
 public record EncodedRecord(
         CachedTopic topic,

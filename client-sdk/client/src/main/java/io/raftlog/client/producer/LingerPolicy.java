@@ -1,16 +1,16 @@
 package io.raftlog.client.producer;
 
 /**
- * Decides when a batch is sent although it is not full.
+ * Decides when a batch that is not full is sent.
  *
- * A leader replicates one Raft entry per partition at a time. Small batches sent meanwhile would only wait at the
- * leader, each as a separate request. So while batches of a partition are in flight, the producer collects new records
- * into a larger batch instead.
+ * <p>A leader replicates one Raft entry per partition at a time, so small batches sent in the meantime would only queue
+ * at the leader. While batches of a partition are in flight, the producer therefore accumulates records into a larger
+ * batch.
  *
  * <p>Immutable.
  *
- * @param lingerNanos how long records wait for others if nothing is in flight
- * @param neverNanos an age that no batch reaches, used to mean "do not send yet"
+ * @param lingerNanos the linger time while no batch is in flight
+ * @param neverNanos an age that no batch reaches, which stands for "do not send yet"
  */
 record LingerPolicy(long lingerNanos, long neverNanos) {
     /**
@@ -19,10 +19,10 @@ record LingerPolicy(long lingerNanos, long neverNanos) {
      */
     static final long MAX_IN_FLIGHT_LINGER_NANOS = 5_000_000;
 
-    /** The age at which a batch is sent although it is not full. */
+    /** Returns the age at which the open batch is sent even if it is not full. */
     long dueNanos(PartitionLane lane) {
         if (!lane.hasRoom()) {
-            // A closed batch would only wait in the lane, where no record can be added to it.
+            // The batch could not be sent yet, so keep it open to accept more records.
             return neverNanos;
         }
         return lane.isEmpty() ? lingerNanos : Math.max(lingerNanos, MAX_IN_FLIGHT_LINGER_NANOS);

@@ -6,8 +6,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Limits the bytes that are buffered or in flight. A thread that finds room takes it without a lock. Threads that wait
- * are not overtaken by later ones.
+ * Limits the bytes that are buffered or in flight. Reservations are lock-free while memory is available. New requests
+ * do not overtake threads that are already waiting.
  *
  * <p>Thread-safe.
  */
@@ -31,20 +31,20 @@ final class MemoryBudget {
         return capacity - free.get();
     }
 
-    /** Takes the bytes if they are free and no other thread waits. */
+    /** Reserves the bytes if they are available and no other thread is waiting. */
     boolean tryReserve(long bytes) {
         return waiting.get() == 0 && take(bytes);
     }
 
-    /** Takes the bytes; waits at most {@code timeoutNanos} for them. False if they did not become free. */
+    /** Reserves the bytes, waiting at most {@code timeoutNanos}. Returns false on timeout. */
     boolean reserve(long bytes, long timeoutNanos) throws InterruptedException {
         if (tryReserve(bytes)) {
             return true;
         }
         lock.lockInterruptibly();
         try {
-            // The counter is incremented first: a release after a failed take below then sees a waiter, and takes the
-            // lock to signal it.
+            // Register as a waiter before trying to take the bytes. A concurrent release then sees the waiter and
+            // signals it, so no wakeup is lost.
             waiting.incrementAndGet();
             long left = timeoutNanos;
             while (!take(bytes)) {

@@ -14,10 +14,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * One stream of batches per node, opened on demand and again after it broke. Matches each response to its batch and
- * attempt.
+ * Maintains one produce stream per node, and matches each response to its batch and attempt. Streams are opened on
+ * demand and reopened after a failure.
  *
- * <p>Confined to the sender's loop, to which responses are passed.
+ * <p>Confined to the sender's event loop, on which responses are also handled.
  */
 final class NodeStreams {
     private final ClusterRouter router;
@@ -28,6 +28,8 @@ final class NodeStreams {
     private long lastCorrelationId;
 
     /**
+     * Creates an instance without open streams.
+     *
      * @param lost called when a stream broke
      * @param recovered called when a node has appended a batch
      */
@@ -42,7 +44,11 @@ final class NodeStreams {
         this.recovered = recovered;
     }
 
-    /** @param encoded the bytes of each batch */
+    /**
+     * Sends batches of one partition to the node, opening a stream if necessary.
+     *
+     * @param encoded the bytes of each batch
+     */
     void send(NodeAddress node, PartitionSender sender, List<ProducerBatch> batches, List<ByteBuffer> encoded) {
         Stream stream = open.get(node);
         if (stream == null) {

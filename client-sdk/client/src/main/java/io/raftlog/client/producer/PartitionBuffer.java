@@ -12,20 +12,20 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the records of one partition: one open batch, and closed ones in the order of their records. Only closed
- * batches are sent, so none can overtake an older one.
+ * Accumulates the records of one partition in an open batch, and queues closed batches in order. Only closed batches
+ * are sent, so a batch never overtakes an older one.
  *
- * <p>Thread-safe; its lock is held only while a record is copied.
+ * <p>Thread-safe. The lock is held only briefly, at most to copy a record.
  */
 final class PartitionBuffer {
     /** The result of adding a record. */
     enum Added {
         TO_OPEN_BATCH,
-        /** The record is the first of its batch: the caller must make sure that the batch is sent in time. */
+        /** The record started a new batch. The caller must make sure that this batch is sent in time. */
         AS_FIRST,
-        /** A batch became full; the record is the first of the next one. */
+        /** The previous batch was full and has been closed, and the record started a new batch. */
         AFTER_FULL_BATCH,
-        /** The buffer is closed. */
+        /** The record was rejected because the buffer is closed. */
         NOT_ADDED
     }
 
@@ -69,7 +69,7 @@ final class PartitionBuffer {
             close(batch);
             batch = begin(nowNanos);
             added = Added.AFTER_FULL_BATCH;
-            // An empty batch takes any record that fits into a batch at all.
+            // This cannot fail: an empty batch accepts any record up to the maximum record size.
             batch.tryAppend(timestampMs, key, value, headers);
         }
         deliveries.add(delivery);
@@ -82,7 +82,7 @@ final class PartitionBuffer {
         return closed.poll();
     }
 
-    /** Closes the open batch although it is not full; false if there is none. */
+    /** Closes the open batch even if it is not full. Returns false if there is no open batch. */
     synchronized boolean closeOpen() {
         RecordBatchBuilder batch = open;
         if (batch != null) {
@@ -91,7 +91,7 @@ final class PartitionBuffer {
         return batch != null;
     }
 
-    /** Like {@link #closeOpen()}, but only if the batch is at least that old. */
+    /** Like {@link #closeOpen()}, but only if the batch is at least {@code minAgeNanos} old. */
     synchronized boolean closeOpen(long minAgeNanos, long nowNanos) {
         return nowNanos - openedAtNanos >= minAgeNanos && closeOpen();
     }
@@ -106,7 +106,7 @@ final class PartitionBuffer {
         return open == null ? -1 : Math.max(0, nowNanos - openedAtNanos);
     }
 
-    /** Accepts no more records; those collected can still be taken. */
+    /** Rejects further records. Batches that are already buffered can still be taken. */
     synchronized void closeForAppends() {
         closedForAppends = true;
     }

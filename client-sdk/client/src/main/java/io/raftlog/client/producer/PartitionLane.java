@@ -11,15 +11,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the closed batches of one partition until they are settled, that is, have succeeded or failed. Decides which
- * may be sent now, assigns sequences, and interprets the responses. Batches are settled in order, each once.
+ * The idempotence state machine of one partition. It holds closed batches until they are <em>settled</em>, that is,
+ * until they have succeeded or failed. It decides which batches may be sent, assigns sequence numbers, and interprets
+ * the responses. Each batch is settled once, in order.
  *
- * <p>A batch is <em>in doubt</em> once an attempt ended without a definite response: it may have been appended. It
- * keeps its identity (producer id and epoch) and sequence, so that a retry cannot append it twice. A batch that was
- * certainly not appended leaves a gap in the sequences of its identity. The batches after the gap cannot be appended
- * either, so they may get a new identity and sequence.
+ * <p>A batch is <em>in doubt</em> if an attempt ended without a definite response, so that it may have been appended.
+ * Such a batch keeps its <em>identity</em> (producer id and epoch) and its sequence number, so that a retry is
+ * deduplicated. A batch that was definitely not appended leaves a gap in the sequence numbers. The leader refuses all
+ * batches after the gap, so they can safely be resent with a new identity.
  *
- * <p>Has no clock and does no I/O. Confined to the sender's loop.
+ * <p>Has no clock and does no I/O. Confined to the sender's event loop.
  */
 final class PartitionLane {
     /** What the sender has to do after a response. */
@@ -27,7 +28,10 @@ final class PartitionLane {
         CONTINUE,
         /** Back off: the node is overloaded. */
         PAUSE,
-        /** Find the leader: another node leads, or none. No batch of this lane is in flight any more. */
+        /**
+         * Search for the leader, because the node is not the leader or has failed. All in-flight batches have been
+         * requeued.
+         */
         FIND_LEADER,
         /**
          * Look up the topic: it was deleted, or the node's metadata is stale.
@@ -37,7 +41,7 @@ final class PartitionLane {
 
     private final DeliveryFailures failures;
     private final int maxInFlight;
-    /** How many batches are sent in one request. */
+    /** The maximum number of batches in one request. */
     private final int maxBatchesPerRequest;
 
     private final Consumer<ProducerBatch> settled;
@@ -46,10 +50,13 @@ final class PartitionLane {
     private int nextSequence;
     private int inFlight;
 
-    /** The number of batches that may be in flight; 1 until the node is known to lead. */
+    /** The number of batches that may be in flight. It is 1 until the node is confirmed to be the leader. */
     private int window = 1;
 
-    /** Set after an out-of-order or overload refusal: nothing is sent until all batches in flight have ended. */
+    /**
+     * Whether sending is suspended until all in-flight batches have a response. Set after an out-of-order or overload
+     * error.
+     */
     private boolean draining;
 
     /**
@@ -61,8 +68,11 @@ final class PartitionLane {
     private record Abandoned(ProducerIdentity identity, Failure failure) {}
 
     /**
+     * Creates an empty lane.
+     *
      * @param partitionName the partition's name in messages
-     * @param maxInFlight how many batches may be in flight; at most as many as a partition remembers for deduplication
+     * @param maxInFlight the maximum number of in-flight batches, which must not exceed the partition's deduplication
+     *     window
      * @param settled called for every batch once, in order
      */
     PartitionLane(String partitionName, int maxInFlight, Consumer<ProducerBatch> settled) {
@@ -89,7 +99,9 @@ final class PartitionLane {
         return identity == null && pending.stream().anyMatch(batch -> batch.identity == null && batch.isOpen());
     }
 
-    /** Assigns this identity, which must be new for the partition, to batches that have none yet. */
+    /**
+     * Sets the identity for batches that have none yet. The identity must not have been used for this partition before.
+     */
     void begin(ProducerIdentity fresh) {
         identity = fresh;
         nextSequence = 0;
@@ -106,13 +118,13 @@ final class PartitionLane {
     }
 
     /**
-     * The next batches to send in one request; they count as in flight from now on. Empty if there are none.
+     * Returns the batches for the next request and marks them as in flight. The list is empty if nothing can be sent.
      *
-     * <p>The batches of a request become one Raft entry, which costs as much as an entry with a single batch. So a
-     * request carries up to half of the batches that may be in flight: while the leader replicates one half, the other
-     * half is already waiting at the leader.
+     * <p>The batches of a request become one Raft entry, and the cost of an entry hardly depends on its number of
+     * batches. A request therefore carries up to half of the in-flight limit, so that the next request is already
+     * queued at the leader while the previous one is replicated.
      *
-     * @param maxBytes the limit for the request, unless it has only one batch
+     * @param maxBytes the maximum request size, which a single batch may exceed
      */
     List<ProducerBatch> nextToSend(int maxBytes) {
         if (inFlight == 0) {
@@ -154,8 +166,8 @@ final class PartitionLane {
     }
 
     /**
-     * Sequences order batches only within an identity. Before the first batch of a new identity, all earlier ones must
-     * have ended.
+     * Returns whether the batch may be sent while the batch {@code before} it is unsettled. Sequence numbers order
+     * batches only within an identity, so a new identity must wait until all earlier batches are settled.
      */
     private boolean maySend(ProducerBatch batch, @Nullable ProducerBatch before) {
         ProducerIdentity effective = batch.identity != null ? batch.identity : identity;
@@ -178,7 +190,7 @@ final class PartitionLane {
         if (!batch.isOpen() || attempt < batch.firstAttempt) {
             return;
         }
-        // A late response to an abandoned attempt is valid, too.
+        // A success is accepted even if it is the late response to an earlier attempt.
         markWaiting(batch);
         batch.status = Status.APPENDED;
         failures.appended();
@@ -214,7 +226,7 @@ final class PartitionLane {
                 yield Next.CHECK_TOPIC;
             }
             default -> {
-                // A retry with the same sequence settles an unknown outcome.
+                // If the outcome is unknown, a retry with the same sequence number resolves it.
                 if (failure.allowsIdempotentRetry()) {
                     onDisconnect();
                     yield Next.FIND_LEADER;
@@ -232,8 +244,8 @@ final class PartitionLane {
             draining = true;
             return Next.CONTINUE;
         }
-        // No earlier batch is pending. So the partition has expired this identity, or an earlier failure left a gap in
-        // its sequences.
+        // No earlier batch is pending, so either the partition has expired this producer's state, or an earlier failure
+        // left a gap in the sequence numbers.
         if (batch.isInDoubt()) {
             failUnknown(
                     batch,
@@ -247,12 +259,17 @@ final class PartitionLane {
         return Next.CONTINUE;
     }
 
-    /** The connection broke: batches in flight may have been appended. */
+    /**
+     * Requeues the in-flight batches after a connection failure. They may have been appended, so they are now in doubt.
+     */
     void onDisconnect() {
         requeueInFlight(1);
     }
 
-    /** Handles a broken connection. A definite failure means that no connection existed, so nothing was sent. */
+    /**
+     * Requeues the in-flight batches after a connection failure. If the failure is definite, the connection was never
+     * established, and the batches are not in doubt.
+     */
     void onDisconnect(Failure why) {
         failures.disconnected(why);
         requeueInFlight(why.definite() ? 0 : 1);
@@ -292,8 +309,8 @@ final class PartitionLane {
     }
 
     /**
-     * The batch was refused with a non-retriable error. If an earlier attempt may have succeeded, the outcome is
-     * unknown.
+     * Fails a batch with a non-retriable error. The outcome is reported as unknown if an earlier attempt may have
+     * succeeded.
      */
     private void fail(ProducerBatch batch, Failure failure) {
         if (batch.isInDoubt()) {
@@ -310,7 +327,7 @@ final class PartitionLane {
                 && (abandoned == null || !abandoned.identity().equals(batch.identity))) {
             abandoned = new Abandoned(batch.identity, failure);
         }
-        // Batches in doubt still have to be settled under the old identity. The others get a new one.
+        // Later batches that are in doubt keep the old identity until they are settled. All others get a new identity.
         for (int i = pending.indexOf(batch) + 1; i < pending.size(); i++) {
             if (pending.get(i).status == Status.WAITING && !pending.get(i).isInDoubt()) {
                 notAppendedFrom(i);
@@ -322,8 +339,8 @@ final class PartitionLane {
     }
 
     /**
-     * Takes identity and sequence from the batch at {@code index}, which was certainly not appended, and from later
-     * batches, which cannot be appended after the gap.
+     * Clears the identity and sequence number of the batches from {@code index} on. The first of them was definitely
+     * not appended, and the resulting gap prevents the later ones from being appended.
      */
     private void notAppendedFrom(int index) {
         boolean anySent = false;

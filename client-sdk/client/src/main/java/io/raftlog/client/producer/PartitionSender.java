@@ -20,25 +20,29 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the batches of one partition: moves them from the buffer to the lane when they are due, from the lane to the
- * leader when allowed, and searches the new leader when one fails.
+ * Sends the batches of one partition. It moves due batches from the {@link PartitionBuffer} to the
+ * {@link PartitionLane}, sends those that the lane releases, and searches for the new leader after a failure.
  *
- * <p>Confined to the sender's loop, except for {@link #buffer}, {@link #signal}, {@link #updateTopic} and {@link
- * #hasLeader}.
+ * <p>Confined to the sender's loop, except for {@link #buffer}, {@link #signal}, {@link #updateTopic} and
+ * {@link #hasLeader}.
  */
 final class PartitionSender {
-    /** The services of the {@link RecordSender}. Called on the same loop. */
+    /** The operations that the {@link RecordSender} provides. They are called on the sender's event loop. */
     interface Owner {
-        /** @param encoded the bytes of each batch */
+        /**
+         * Sends batches to the node in one request.
+         *
+         * @param encoded the bytes of each batch
+         */
         void send(NodeAddress node, PartitionSender sender, List<ProducerBatch> batches, List<ByteBuffer> encoded);
 
         /** Runs the task after the delay. */
         void later(long delayNanos, Runnable task);
 
         /**
-         * Calls {@link #begin} once there is a producer identity: a new one if {@code fresh} is set, otherwise the
-         * producer's first. A transaction cannot get a new identity, so in that case {@link #failAll} is called
-         * instead.
+         * Obtains a producer identity and passes it to {@link #begin}. If {@code fresh} is set, a new identity is
+         * allocated; otherwise the producer's initial identity is used. A transaction cannot change its identity, so a
+         * request for a fresh one calls {@link #failAll} instead.
          */
         void findIdentity(PartitionSender sender, boolean fresh);
 
@@ -46,10 +50,10 @@ final class PartitionSender {
 
         void settled(ProducerBatch batch);
 
-        /** A batch was closed although it was not full. */
+        /** Called when a batch was closed before it was full. */
         void batchClosedEarly(PartitionSender sender);
 
-        /** Records without a key may go to another partition from now on. */
+        /** Lets the sticky partitioner switch from this partition to the next one. */
         void leave(PartitionSender sender);
     }
 
@@ -99,7 +103,10 @@ final class PartitionSender {
         this.pausedUntilNanos = router.clock().nanoTime();
     }
 
-    /** The batch size, capped at the topic's limit. A single larger record is still sent, and the node refuses it. */
+    /**
+     * Returns the batch size, capped at the topic's {@code max.message.bytes}. A single record above that limit is
+     * still sent, and is refused by the node.
+     */
     private static int batchBytes(int wanted, CachedTopic topic) {
         int limit = topic.maxMessageBytes();
         // The limit also applies after the leader has compressed the batch. Compression can enlarge incompressible
@@ -116,7 +123,7 @@ final class PartitionSender {
      * Updates the cached topic, whose limits or partition count may have changed. Called for each record, from any
      * thread.
      */
-    @SuppressWarnings("ReferenceEquality") // Topics may have thousands of partitions; this runs for each record.
+    @SuppressWarnings("ReferenceEquality") // Comparing references is cheap; equals would compare every partition.
     void updateTopic(CachedTopic latest) {
         if (latest != topic) {
             topic = latest;
@@ -124,10 +131,7 @@ final class PartitionSender {
         }
     }
 
-    /**
-     * Whether a node has appended records since the last leader was lost. Without a leader, records for this partition
-     * only wait.
-     */
+    /** Returns whether a leader has acknowledged a batch since the last leader failure. */
     boolean hasLeader() {
         return hasLeader;
     }
@@ -165,7 +169,7 @@ final class PartitionSender {
     void pump() {
         long now = router.clock().nanoTime();
         collect(now);
-        // The process may have been suspended since the last sweep.
+        // Expire batches here too, because the process may have been suspended since the last sweep.
         lane.expire(now);
         sendAll(now);
         // The sticky partition is switched before futures complete, because their callbacks may send the next record at
@@ -252,13 +256,13 @@ final class PartitionSender {
             try {
                 bytes = batch.encode();
             } catch (Throwable e) {
-                // The codec's native library may be missing, or memory exhausted. The batch fails like an oversized
-                // one.
+                // Encoding can fail if the codec's native library is missing or memory is exhausted. This fails the
+                // batch permanently.
                 lane.refused(batch, batch.attempts, notEncoded(e));
                 break;
             }
             if (bytes.remaining() > RecordBatch.MAX_BYTES) {
-                // Later batches go back to the lane.
+                // This also requeues the later batches of the request.
                 lane.refused(batch, batch.attempts, tooLarge(bytes.remaining()));
                 break;
             }
@@ -312,7 +316,7 @@ final class PartitionSender {
         pump();
     }
 
-    /** The connection to the node broke. */
+    /** Handles the loss of the connection to the node. */
     void onDisconnect(NodeAddress node, Failure failure) {
         lane.onDisconnect(failure);
         moveFrom(node, failure);

@@ -16,14 +16,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProducerBatch {
     enum Status {
-        /** Not in flight: never sent, or to be sent again. */
+        /** The batch is waiting to be sent or resent. */
         WAITING,
         IN_FLIGHT,
         APPENDED,
         FAILED
     }
 
-    /** How long a batch in doubt may be retried. Leaves a margin for an attempt that is in flight at the end. */
+    /**
+     * How long a batch in doubt may be retried: the expiry time of producer state, minus a margin for the last attempt.
+     */
     private static final long MAX_RETRY_WINDOW_NANOS =
             Sequences.REMEMBERED_FOR.minusMinutes(1).toNanos();
 
@@ -33,7 +35,7 @@ final class ProducerBatch {
     private final long deadlineNanos;
     private final List<Runnable> whenSettled = new ArrayList<>(0);
 
-    // The fields below belong to the lane.
+    // The fields below are maintained by PartitionLane.
     Status status = Status.WAITING;
     /** The number of attempts so far, which is also the number of the latest attempt. */
     int attempts;
@@ -57,6 +59,8 @@ final class ProducerBatch {
     private long sentAtNanos;
 
     /**
+     * Creates a batch that has not been sent yet.
+     *
      * @param reservedBytes the bytes that the records have reserved in the memory budget
      * @param deadlineNanos the delivery deadline, by the client's clock
      */
@@ -72,7 +76,7 @@ final class ProducerBatch {
         return deliveries.size();
     }
 
-    /** An upper estimate of its encoded size. */
+    /** Returns an upper bound of the encoded size. */
     int sizeInBytes() {
         return records.sizeInBytes();
     }
@@ -89,7 +93,7 @@ final class ProducerBatch {
         return deadlineNanos - nowNanos <= 0 || (isInDoubt() && nowNanos - firstSentAtNanos >= MAX_RETRY_WINDOW_NANOS);
     }
 
-    /** Whether it may have been appended. */
+    /** Returns whether an earlier attempt may have appended the batch. */
     boolean isInDoubt() {
         return attemptsInDoubt > 0;
     }
@@ -121,9 +125,8 @@ final class ProducerBatch {
     }
 
     /**
-     * Returns the array to the pool if nothing can still read it: the batch was sent once, and the response proves that
-     * all its bytes have arrived. Otherwise the transport may still be reading the array, so it is left to the garbage
-     * collector.
+     * Returns the batch's array to the pool if the transport can no longer be reading it. That is certain only if the
+     * batch was sent once and acknowledged. In all other cases the array is left to the garbage collector.
      */
     void release() {
         if (status == Status.APPENDED && attempts == 1 && attemptsInDoubt == 0 && !duplicate) {
@@ -131,7 +134,7 @@ final class ProducerBatch {
         }
     }
 
-    /** Reports the outcome that the lane has decided to all records. */
+    /** Completes the callbacks of all records with the batch's outcome. */
     void settle() {
         Failure why = failure;
         for (int i = 0; i < deliveries.size(); i++) {

@@ -4,12 +4,12 @@ import io.raftlog.record.CompressionCodec;
 import java.time.Duration;
 
 /**
- * How a producer batches and sends.
+ * The batching and delivery settings of a producer.
  *
  * <p>Immutable.
  *
- * @param maxInFlight the limit of unacknowledged batches per partition; at most as many as a partition remembers for
- *     deduplication
+ * @param maxInFlight the maximum number of unacknowledged batches per partition, which must not exceed the partition's
+ *     deduplication window
  */
 public record ProducerSettings(
         int batchBytes,

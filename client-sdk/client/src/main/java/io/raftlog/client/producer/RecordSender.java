@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The untyped part of a producer: takes serialized records and reports for each whether it was appended. One thread
- * owns everything that is being sent.
+ * Batches and sends serialized records, and reports the outcome of each record. All in-flight state is confined to one
+ * event loop.
  *
  * <p>Thread-safe.
  */
@@ -44,7 +44,7 @@ public final class RecordSender implements AutoCloseable {
     private static final Duration STALL_TIMEOUT = Duration.ofMillis(200);
     private static final Duration IDENTITY_BACKOFF = Duration.ofMillis(100);
 
-    /** The memory of a buffered record besides its bytes: its future and its list entries. */
+    /** The estimated memory overhead of a buffered record, for its future and its list entries. */
     private static final int OVERHEAD_BYTES = 64;
 
     private final ClusterRouter router;
@@ -62,7 +62,7 @@ public final class RecordSender implements AutoCloseable {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile boolean closed;
 
-    // Confined to the loop.
+    // The fields below are confined to the event loop.
     private final List<PartitionSender> waitingForFirstIdentity = new ArrayList<>();
     private @Nullable ProducerIdentity firstIdentity;
     private final Set<NodeAddress> failingNodes = new HashSet<>();
@@ -86,7 +86,9 @@ public final class RecordSender implements AutoCloseable {
         this.streams = new NodeStreams(router, loop, this::onDisconnect, failingNodes::remove);
     }
 
-    /** A sender for consecutive transactions. Nothing may be appended before the first {@link #begin}. */
+    /**
+     * Creates a sender for consecutive transactions. {@link #begin} must be called before the first record is appended.
+     */
     public static RecordSender ofTransactions(ClusterRouter router, ProducerSettings settings) {
         return new RecordSender(router, settings, true);
     }
@@ -104,14 +106,16 @@ public final class RecordSender implements AutoCloseable {
         return sticky.partition(topic, clock.nanoTime());
     }
 
-    /** Whether the caller is in a callback of this producer, where it must not wait for the producer. */
+    /**
+     * Returns whether the current thread is running a callback of this producer, and so must not block on the producer.
+     */
     public boolean inCallback() {
         return loop.inLoop();
     }
 
     /**
-     * Buffers a record. Waits at most {@code maxWaitNanos} for room in the buffer, but never when called from a
-     * callback. If a failure is returned, the record was not buffered, and {@code delivery} is not called.
+     * Buffers a record. Waits at most {@code maxWaitNanos} for buffer space, and does not wait at all when called from
+     * a callback. If a failure is returned, the record was not buffered and {@code delivery} is not called.
      */
     public Optional<Failure> append(EncodedRecord record, DeliveryCallback delivery, long maxWaitNanos) {
         CachedTopic topic = record.topic();
@@ -197,10 +201,14 @@ public final class RecordSender implements AutoCloseable {
         }
     }
 
-    /** Sends everything at once. Returns when everything appended before is settled. Not allowed in a callback. */
+    /**
+     * Sends all buffered records immediately, and blocks until they have succeeded or failed. Must not be called from a
+     * callback.
+     */
     public void flush() {
         if (loop.inLoop()) {
-            throw new IllegalStateException("flush and close wait for callbacks, so they cannot be called in one");
+            throw new IllegalStateException(
+                    "flush and close cannot be called from a callback, because they wait for callbacks");
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
         loop.execute(() -> {
@@ -214,11 +222,11 @@ public final class RecordSender implements AutoCloseable {
             all.forEach(sender -> sender.flush(settled));
             settled.run();
         });
-        // anyOf is used because a callback added to `ended` on every flush would stay in memory until close.
+        // Use anyOf, because a callback registered on `ended` for each flush would be retained until the sender closes.
         CompletableFuture.anyOf(done, ended).join();
     }
 
-    /** Refuses new records, waits until the others are settled, then stops. */
+    /** Rejects new records, waits until all buffered records have succeeded or failed, and stops the event loop. */
     @Override
     public void close() {
         closed = true;
@@ -276,7 +284,7 @@ public final class RecordSender implements AutoCloseable {
 
     private void onDisconnect(NodeAddress node, Failure failure) {
         if (!closed && failingNodes.add(node)) {
-            LOG.warn("lost the stream to {}, looking for other leaders: {}", node, failure);
+            LOG.warn("lost the produce stream to {}, searching for new leaders: {}", node, failure);
         }
         for (PartitionSender sender : senders.values()) {
             if (sender.sendsTo(node)) {
@@ -311,7 +319,7 @@ public final class RecordSender implements AutoCloseable {
         }
     }
 
-    /** Serves the partition senders, on the loop. */
+    /** Provides this sender's operations to the partition senders. Confined to the event loop. */
     private final class Owner implements PartitionSender.Owner {
         @Override
         public void send(
@@ -330,7 +338,8 @@ public final class RecordSender implements AutoCloseable {
         public void findIdentity(PartitionSender sender, boolean fresh) {
             ProducerIdentity first = firstIdentity;
             if (fresh && transactional) {
-                // After a batch that was not appended, the transaction is incomplete.
+                // A new identity is needed only after a failed batch, and then the transaction is incomplete and must
+                // fail.
                 loop.execute(() -> sender.failAll(Failure.of(
                         ErrorCode.INVALID_TRANSACTION_STATE,
                         "an earlier batch of the transaction was not appended to "

@@ -10,22 +10,27 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
- * Chooses partitions for records without a key: stays with one until a batch is full, or several if there is a backlog,
- * then switches to the next. Partitions are used round-robin.
+ * The sticky partitioner for records without a key. It uses one partition until a batch is full, and then switches to
+ * the next partition in round-robin order. If the producer has a backlog, it fills several batches before switching.
  *
  * <p>Thread-safe.
  */
 final class StickyPartitions {
     /**
-     * The longest stay on one partition: long enough for records to share Raft entries, and short enough not to delay
-     * the readers of other partitions.
+     * The maximum time on one partition. It is long enough for records to share Raft entries, and short enough not to
+     * starve the consumers of other partitions.
      */
     static final long MAX_STAY_NANOS = 50_000_000;
 
-    /** How many batches a partition may be ahead of the others. */
+    /** The maximum number of consecutive full batches for one partition. */
     static final int MAX_FULL_BATCHES = 8;
 
-    /** @param order the order of the partitions; {@code index} is the index of the current one */
+    /**
+     * The current sticky partition of a topic.
+     *
+     * @param order the round-robin order of the partitions
+     * @param index the position of the current partition in {@code order}
+     */
     private record Stay(List<Integer> order, int index, int fullBatches, long sinceNanos) {
         int partition() {
             return order.get(index);
@@ -54,8 +59,8 @@ final class StickyPartitions {
     }
 
     /**
-     * Called when a batch became full. The producer stays on the partition only if there is a backlog, because only
-     * then does staying save requests. Otherwise it would just delay the readers of other partitions.
+     * Called when a batch has become full. Switches to the next partition unless there is a backlog. With a backlog,
+     * consecutive batches of one partition share a request; without one, staying would only delay other partitions.
      */
     void filledBatch(CachedTopic topic, int partition, boolean backlogged, long nowNanos) {
         stays.computeIfPresent(topic.id(), (id, known) -> {
@@ -70,8 +75,8 @@ final class StickyPartitions {
     }
 
     /**
-     * Called when a batch was sent before it was full. Switches only if the stay has expired, because staying may fill
-     * the next batch.
+     * Called when a batch was sent before it was full. Switches only after {@link #MAX_STAY_NANOS}, so that the next
+     * batch has a chance to fill.
      */
     void mayLeave(CachedTopic topic, int partition, long nowNanos) {
         Stay known = stays.get(topic.id());

@@ -4,14 +4,15 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * Exponential backoff: the first retry at once, then doubling from 10 ms to 200 ms, with 25% jitter.
+ * Exponential backoff with 25% jitter. The first retry is immediate, and the delay then doubles from 10 ms up to 200
+ * ms.
  *
  * <p>Confined to one thread.
  */
 public final class Backoff {
     private static final long INITIAL_NANOS = Duration.ofMillis(10).toNanos();
     private static final long MAX_NANOS = Duration.ofMillis(200).toNanos();
-    /** A leader search stays at this step for about a second. */
+    /** The backoff step (40 ms) at which the delay of a leader search stops growing for about a second. */
     private static final int PLATEAU_STEP = 3;
 
     private static final int PLATEAU_ATTEMPTS = 25;
@@ -30,14 +31,14 @@ public final class Backoff {
     }
 
     /**
-     * For the search for a new leader, which normally takes some tenths of a second: delays stay at 40 ms for about a
-     * second before they grow further.
+     * Creates the backoff for a leader search. An election normally takes a few hundred milliseconds, so the delay
+     * stays at 40 ms for about a second before it grows further.
      */
     static Backoff ofSearch(RandomGenerator random) {
         return new Backoff(random, PLATEAU_ATTEMPTS);
     }
 
-    /** The delay after one more failure. */
+    /** Counts a failure and returns the delay before the next attempt. */
     public long nextNanos() {
         int exponent = failures++ - 1;
         if (exponent < 0) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  *
- * @param metadataLeaderId 0 if there is none
+ * @param metadataLeaderId the node id of the metadata leader; 0 if there is none
  * @param version the version of the metadata; 0 if unknown
  * @param awaited the peer addresses of founding nodes that have not joined yet; clients cannot call these addresses
  */
@@ -58,19 +58,22 @@ public record CachedCluster(
         return Optional.ofNullable(topics.get(name));
     }
 
-    /** Whether this copy is older than another one. */
+    /** Returns whether this metadata is older than {@code known}. */
     boolean isBehind(CachedCluster known) {
         return version != 0 && version < known.version;
     }
 
-    /** This copy, updated with a newer response about some topics. */
+    /** Returns this metadata merged with a newer response, which may cover only some topics. */
     CachedCluster updated(CachedCluster newer) {
         Map<String, CachedTopic> merged = new HashMap<>(topics);
         merged.putAll(newer.topics);
         return of(newer.clusterId, newer.metadataLeaderId, newer.version, newer.nodes, newer.awaited, merged.values());
     }
 
-    /** This copy with a changed topic. Copies from before the change count as older. */
+    /**
+     * Returns this metadata with a changed topic. The version is raised, so that responses from before the change count
+     * as stale.
+     */
     CachedCluster with(CachedTopic topic, long changedVersion) {
         Map<String, CachedTopic> merged = new HashMap<>(topics);
         merged.put(topic.name(), topic);

@@ -37,7 +37,7 @@ public record CachedTopic(UUID id, TopicInfo info) {
         return info.getPartitionsCount();
     }
 
-    /** The largest batch that its partitions accept; unlimited if the setting is missing. */
+    /** Returns the topic's {@code max.message.bytes}, or {@link Integer#MAX_VALUE} if the setting is missing. */
     public int maxMessageBytes() {
         try {
             return Integer.parseInt(info.getEffectiveConfigsOrDefault(MAX_MESSAGE_BYTES, UNLIMITED));
@@ -47,7 +47,7 @@ public record CachedTopic(UUID id, TopicInfo info) {
         }
     }
 
-    /** Whether its {@code compression.type} names a codec. */
+    /** Returns whether the topic's {@code compression.type} names a codec, so that the leader compresses batches. */
     public boolean isCompressedByLeader() {
         String type =
                 info.getEffectiveConfigsOrDefault(COMPRESSION_TYPE, "producer").strip();

@@ -19,8 +19,8 @@ public final class CallFailedException extends RuntimeException {
     }
 
     /**
-     * Extracts the failure from a future's exception. Any exception of another class is a defect in the client or in a
-     * node's response; then it is unknown whether the call had an effect.
+     * Extracts the failure from a future's exception. Any other exception type indicates a bug in the client or an
+     * invalid response, and becomes a failure with an unknown outcome.
      */
     public static Failure failureOf(Throwable thrown) {
         Throwable cause = Futures.cause(thrown);

@@ -21,7 +21,7 @@ public interface ClientClock {
         }
     };
 
-    /** As with {@link System#nanoTime}, only differences have a meaning. */
+    /** Returns the current time. As with {@link System#nanoTime}, only differences between values are meaningful. */
     long nanoTime();
 
     /** Parks the calling thread until the deadline. Like {@link LockSupport#park}, it may return earlier. */

@@ -30,7 +30,7 @@ public final class ClientTimer implements AutoCloseable {
         return clock;
     }
 
-    /** Runs the task once after the delay; never if the timer is closed before. */
+    /** Runs the task once after the delay, unless the timer is closed first. */
     public void later(Duration delay, Runnable task) {
         later(delay, task, () -> {});
     }
@@ -38,8 +38,8 @@ public final class ClientTimer implements AutoCloseable {
     /**
      * Runs the task once after the delay.
      *
-     * @param whenClosed runs instead if the timer is closed before, on the thread that closes it; immediately if it is
-     *     closed already
+     * @param whenClosed runs instead of the task if the timer is closed first. It runs on the closing thread, or
+     *     immediately if the timer is already closed
      */
     public void later(Duration delay, Runnable task, Runnable whenClosed) {
         Waiting added = new Waiting(task, whenClosed);
@@ -60,8 +60,8 @@ public final class ClientTimer implements AutoCloseable {
     }
 
     /**
-     * A scheduled task. Whoever removes it from {@code waiting} runs it or its {@code whenClosed}, so only one of them
-     * runs.
+     * A scheduled task. The thread that removes it from {@code waiting} runs either the task or its {@code whenClosed}
+     * action, so exactly one of the two runs.
      */
     private final class Waiting implements Runnable {
         private final Runnable task;
@@ -89,7 +89,7 @@ public final class ClientTimer implements AutoCloseable {
             try {
                 action.run();
             } catch (Throwable e) {
-                // A defect in one task must not stop the others.
+                // A bug in one task must not stop the timer.
                 LOG.error("a task of the client's timer failed", e);
             }
         }

@@ -32,7 +32,11 @@ public final class ClientWire {
         return Failure.of(error);
     }
 
-    /** @throws IllegalArgumentException if no connection can be made to this host and port */
+    /**
+     * Returns the address of a node.
+     *
+     * @throws IllegalArgumentException if the host or the port is invalid
+     */
     public static NodeAddress address(String host, int port) {
         return new NodeAddress(host, port).requireDialable();
     }
@@ -58,7 +62,7 @@ public final class ClientWire {
         return addresses;
     }
 
-    /** Throws {@link CallFailedException} if the response has a field named {@code error}, and that is set. */
+    /** Throws {@link CallFailedException} if the response has an {@code error} field that is set. */
     public static void checkError(Message response) {
         FieldDescriptor field = response.getDescriptorForType().findFieldByName("error");
         if (field != null && response.hasField(field)) {

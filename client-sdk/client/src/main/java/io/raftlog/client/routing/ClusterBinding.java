@@ -14,8 +14,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds a client to one cluster: the configured one, or that of the first response. Every call names the cluster, and
- * the node checks it. Checking once per connection would not be enough, because gRPC may reconnect between two calls.
+ * Binds a client to one cluster id, which is either configured or taken from the first response. Every call carries the
+ * cluster id in a header, which the node checks. Checking once per connection would not be enough, because gRPC may
+ * reconnect between two calls.
  *
  * <p>Thread-safe.
  */

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The client's metadata cache. It loads all topics at the start, then periodically refreshes the topics in use.
  *
- * <p>Nodes respond from their own copies, which may be stale. So a topic counts as deleted only if all responding nodes
- * agree, and a response older than the cached copy is used only if no node has a newer one.
+ * <p>Each node responds from its own copy of the metadata, which may be stale. A topic therefore counts as deleted only
+ * if all responding nodes agree. A response that is older than the cache is used only if no node has a newer one.
  *
  * <p>Thread-safe.
  */
@@ -66,14 +66,14 @@ public final class ClusterMetadata {
     }
 
     /**
-     * The topic, from the cache or else from all nodes. Fails with a node's refusal if all say that it does not exist.
+     * Returns the topic from the cache, or looks it up at all nodes on a cache miss. Fails if no node knows the topic.
      */
     public CompletableFuture<CachedTopic> topic(String name) {
         Optional<CachedTopic> known = known(name);
         CompletableFuture<CachedTopic> topic =
                 known.isPresent() ? CompletableFuture.completedFuture(known.get()) : lookUp(name);
         return topic.thenApply(found -> {
-            // Unknown topics are not added, because they would be refreshed forever.
+            // Only existing topics are marked as in use, because an unknown topic would be refreshed forever.
             topicsInUse.add(name);
             return found;
         });
@@ -114,12 +114,15 @@ public final class ClusterMetadata {
                 });
     }
 
-    /** The whole metadata, from any node. */
+    /** Fetches the metadata of all topics from any node. */
     public CompletableFuture<CachedCluster> all() {
         return refresh(Set.of(), attemptTimeout);
     }
 
-    /** Fetches the initial metadata. The first call of a process may take seconds on a busy machine. */
+    /**
+     * Fetches the initial metadata. It has a separate timeout, because the first call of a JVM can take seconds on a
+     * busy machine.
+     */
     CompletableFuture<CachedCluster> bootstrap(Duration timeout) {
         return refresh(Set.of(), timeout);
     }
@@ -162,8 +165,10 @@ public final class ClusterMetadata {
     }
 
     /**
-     * @param known the version that was cached when the request was sent; if the cache still has this version, the
-     *     older response replaces it
+     * Accepts a response that is older than the cache. The response replaces the cached metadata only if the cache has
+     * not changed since the request was sent.
+     *
+     * @param known the version that was cached when the request was sent
      */
     private synchronized CachedCluster acceptOlder(CachedCluster older, long known) {
         return view.version() == known ? replace(older) : adopt(older);
@@ -178,6 +183,8 @@ public final class ClusterMetadata {
     }
 
     /**
+     * Schedules the periodic metadata refresh.
+     *
      * @param rotateNodes makes the next refresh start at another node, so that a node with a stale copy is not used
      *     forever
      */
@@ -220,11 +227,11 @@ public final class ClusterMetadata {
     }
 
     /**
-     * Completes with the first of these nodes to respond. Fails with {@code UNREACHABLE} or {@code WRONG_CLUSTER} if
-     * none does.
+     * Probes the candidates and completes with the first node that responds. Fails with {@code UNREACHABLE} or
+     * {@code WRONG_CLUSTER} if no node responds.
      */
     CompletableFuture<NodeAddress> probe(List<NodeAddress> candidates) {
-        // The request names one topic, because the response would otherwise contain all of them.
+        // Request a single topic to keep the response small. An empty list would return all topics.
         Set<String> one = view.topics().keySet().stream().limit(1).collect(Collectors.toSet());
         return HedgedCall.firstResponse(candidates, node -> request(node, one).thenApply(response -> node), timer);
     }

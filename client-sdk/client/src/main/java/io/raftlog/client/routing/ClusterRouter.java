@@ -32,14 +32,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the client's calls to the right nodes, with deadlines and retries. Futures fail with {@link
- * CallFailedException}, also if the response carries an error. They complete on transport threads, which must not be
- * blocked.
+ * Sends the client's calls to the right nodes, with deadlines and retries. Futures fail with
+ * {@link CallFailedException}, both for transport errors and for errors in the response. Futures complete on transport
+ * threads, which must not be blocked.
  *
  * <p>Thread-safe.
  */
 public final class ClusterRouter implements AutoCloseable {
-    /** A {@link Random}, because the generator must be thread-safe. */
+    /** The source of jitter. It is shared between threads, so it must be a thread-safe generator. */
     private static final RandomGenerator RANDOM = new Random();
 
     private static final Duration MAX_ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
@@ -191,9 +191,9 @@ public final class ClusterRouter implements AutoCloseable {
     }
 
     /**
-     * Sends a request that is not idempotent to any node. It is retried after a retriable refusal, but not if its
+     * Sends a non-idempotent request to any node. The request is retried after a retriable error, but not if its
      * outcome is unknown. The node is probed first, because a connection to a machine that has lost power looks healthy
-     * for seconds.
+     * for several seconds.
      */
     public <Q, A extends Message> CompletableFuture<A> change(MethodDescriptor<Q, A> method, Q request) {
         Backoff backoff = new Backoff(RANDOM);
@@ -265,8 +265,8 @@ public final class ClusterRouter implements AutoCloseable {
     }
 
     /**
-     * Like {@link #callCoordinator}, for a request whose partitions fail separately. Their failures are not definite if
-     * an earlier attempt may have taken effect.
+     * Like {@link #callCoordinator}, for a request whose partitions fail separately. The failure of a partition is
+     * reported with an unknown outcome if an earlier attempt may have taken effect.
      *
      * @param refusals returns the partitions that a response refuses
      */
@@ -294,7 +294,7 @@ public final class ClusterRouter implements AutoCloseable {
         return connections.to(coordinator.target()).call(method, request, timeout);
     }
 
-    /** Like {@link #change}, at the group coordinator. */
+    /** Like {@link #change}, but sends the request to the group coordinator. */
     public <Q, A extends Message> CompletableFuture<A> changeAtCoordinator(MethodDescriptor<Q, A> method, Q request) {
         return retryAtCoordinator(
                 method,
@@ -305,7 +305,11 @@ public final class ClusterRouter implements AutoCloseable {
                 Failure::allowsAnyRetry);
     }
 
-    /** @param probe completes with the node once the request may be sent to it */
+    /**
+     * Sends a request to the group coordinator, with retries until the timeout.
+     *
+     * @param probe completes with the node once the request may be sent to it
+     */
     private <Q, A extends Message, R> CompletableFuture<R> retryAtCoordinator(
             MethodDescriptor<Q, A> method,
             Q request,
@@ -315,7 +319,8 @@ public final class ClusterRouter implements AutoCloseable {
             Predicate<Failure> mayRetry) {
         Backoff backoff = new Backoff(RANDOM);
         long deadline = deadline(timeout);
-        // If the coordinator hangs, there must be time left to find its successor.
+        // Limit each attempt to half the timeout, so that there is time to find the new coordinator if the old one
+        // hangs.
         Duration perAttempt = min(attemptTimeout, timeout.dividedBy(2));
         return Retry.untilDeadline(
                 method,
@@ -347,7 +352,7 @@ public final class ClusterRouter implements AutoCloseable {
         return rotated;
     }
 
-    /** All nodes, rotated round-robin. */
+    /** Returns all nodes, starting with a different node on each call. */
     private List<NodeAddress> nextNodes() {
         List<NodeAddress> nodes = nodes();
         rotation.incrementAndGet();

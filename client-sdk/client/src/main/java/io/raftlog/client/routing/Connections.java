@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * One connection per node, opened on demand. The number is limited, because addresses come from nodes and may be wrong;
- * the least recently used connection is closed.
+ * A pool with one connection per node, opened on demand. The pool is bounded, because nodes may report invalid
+ * addresses. When it is full, the least recently used connection is closed.
  *
  * <p>Thread-safe.
  */
@@ -26,7 +26,7 @@ final class Connections {
     /** The open connections, the least recently used first. */
     private final Map<NodeAddress, NodeConnection> open = new LinkedHashMap<>(16, 0.75F, true);
 
-    /** Connections that accept no new calls and finish those in flight. */
+    /** Evicted connections, which accept no new calls but still complete the calls in flight. */
     private final Set<NodeConnection> retiring = new HashSet<>();
 
     private boolean closed;
@@ -43,7 +43,7 @@ final class Connections {
             retire(open.keySet().iterator().next());
         }
         if (closed) {
-            // Calls on a closed connection fail at once.
+            // After the pool is closed, return a closed connection, on which calls fail immediately.
             connection.close();
         }
         return connection;

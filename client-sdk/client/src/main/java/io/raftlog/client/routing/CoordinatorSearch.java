@@ -7,8 +7,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the group coordinator: first the last known one, then the node named by another node, then all nodes
- * round-robin.
+ * Finds the group coordinator. It tries the last known coordinator first, then follows the hint in an error response,
+ * and otherwise tries all nodes in round-robin order.
  *
  * <p>Thread-safe.
  */
@@ -34,8 +34,8 @@ final class CoordinatorSearch {
     }
 
     /**
-     * Moves on to another node after a routing error or an unknown outcome. A node that is still loading, or that
-     * refuses the request's content, is still taken to be the coordinator.
+     * Switches to another node after a routing error or an unknown outcome. Other errors, such as a coordinator that is
+     * still loading or an invalid request, do not change the target.
      */
     synchronized void failed(NodeAddress node, Failure failure) {
         boolean moved = !failure.definite() || isRoutingError(failure.code());

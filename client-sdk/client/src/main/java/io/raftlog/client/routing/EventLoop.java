@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One thread that runs tasks in order, immediately or after a delay. State that is only used by its tasks needs no
- * lock.
+ * A single-threaded event loop that runs tasks in order, immediately or after a delay. State that only these tasks
+ * access needs no locking.
  *
  * <p>Thread-safe; {@link #schedule} may be called only on the loop.
  */
@@ -34,7 +34,7 @@ public final class EventLoop {
         thread.start();
     }
 
-    /** Runs the task soon; never after {@link #stop}. */
+    /** Queues the task. It does not run if the loop is stopped first. */
     public void execute(Runnable task) {
         tasks.add(task);
         if (idle) {
@@ -105,11 +105,16 @@ public final class EventLoop {
         try {
             task.run();
         } catch (Throwable e) {
-            // A defect in one task, or a library that cannot be loaded, must not leave all other futures incomplete.
+            // Keep the loop running after a bug or a linkage error in one task. Otherwise pending futures would never
+            // complete.
             LOG.error("a task of {} failed", thread.getName(), e);
         }
     }
 
-    /** @param dueNanos the due time, relative to {@link #origin} so that timers can be ordered */
+    /**
+     * A scheduled task.
+     *
+     * @param dueNanos the due time, relative to {@link #origin} so that timers can be ordered
+     */
     private record Timer(long dueNanos, Runnable task) {}
 }

@@ -14,11 +14,11 @@ import java.net.UnknownHostException;
 import java.util.Optional;
 
 /**
- * Why a call failed, and whether it certainly had no effect.
+ * The failure of a call.
  *
  * <p>Immutable.
  *
- * @param definite whether it is certain that nothing happened
+ * @param definite whether the call is known to have had no effect
  * @param leader the new leader, if the response named one
  */
 public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> leader) {
@@ -40,12 +40,14 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
         return !definite || code().retriable();
     }
 
-    /** Whether even a request that is not idempotent may be retried: the error is retriable, and nothing happened. */
+    /**
+     * Returns whether even a non-idempotent request may be retried: the error is retriable, and the call had no effect.
+     */
     boolean allowsAnyRetry() {
         return definite && code().retriable();
     }
 
-    /** This failure with an unknown outcome, for an operation that an earlier attempt may have applied. */
+    /** Returns this failure with an unknown outcome. Used when an earlier attempt may have applied the operation. */
     public Failure unknown() {
         return definite ? new Failure(refusal, false, leader) : this;
     }
@@ -55,12 +57,12 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
         return refusal.toString();
     }
 
-    /** The failure in a node's response. */
+    /** Decodes the error in a node's response. */
     static Failure of(Error error) {
         ErrorCode code = ErrorCode.ofId(error.getCode()).orElse(ErrorCode.INTERNAL);
         String message = ErrorCode.ofId(error.getCode()).isPresent()
                 ? error.getMessage()
-                : "RL-" + error.getCode() + ", which this client does not know: " + error.getMessage();
+                : "RL-" + error.getCode() + " (unknown to this client): " + error.getMessage();
         return new Failure(
                 new Refusal(code, message, error.getHint()),
                 code.outcome() == Outcome.DID_NOT_HAPPEN,
@@ -73,7 +75,7 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
      * @param ended the call that ended with {@code status}
      */
     static Failure of(NodeAddress node, Status status, ClientCall<?, ?> ended) {
-        // gRPC queues a call until there is a connection. A call that never had one was never sent.
+        // gRPC queues a call until a connection is established, so a call without a remote address was never sent.
         return ended.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) == null
                 ? neverSent(node, status)
                 : sent(node, status);
@@ -97,7 +99,7 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
         String what = "node at " + node + ": " + describe(status);
         return switch (status.getCode()) {
             case UNAVAILABLE -> of(ErrorCode.CONNECTION_LOST, what);
-            case DEADLINE_EXCEEDED -> of(ErrorCode.TIMED_OUT, "node at " + node + " did not answer in time");
+            case DEADLINE_EXCEEDED -> of(ErrorCode.TIMED_OUT, "node at " + node + " did not respond in time");
             case CANCELLED -> of(ErrorCode.CONNECTION_LOST, what);
             case RESOURCE_EXHAUSTED ->
                 isConnectionError(status)
@@ -132,8 +134,9 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
     }
 
     /**
-     * Whether the node closed the whole connection, as it does when a client cancels too many calls. The other calls on
-     * that connection then end with the same status code as a call that is too large; only the description differs.
+     * Returns whether the node closed the whole connection, as it does when a client cancels too many calls. gRPC
+     * reports this with {@code RESOURCE_EXHAUSTED}, like an oversized message, so only the description distinguishes
+     * the two.
      */
     private static boolean isConnectionError(Status status) {
         return status.getDescription() != null && status.getDescription().contains("HTTP/2 error code: ");

@@ -22,7 +22,10 @@ public final class Failures {
                 : new OutcomeUnknownException(failure.refusal(), cause);
     }
 
-    /** The future for applications: with public exceptions, and completed on a thread that may be blocked. */
+    /**
+     * Adapts an internal future for applications. The result fails with the public exception types, and completes on
+     * {@code callbacks}, whose threads may block.
+     */
     public static <T> CompletableFuture<T> forApplications(CompletableFuture<T> future, Executor callbacks) {
         CompletableFuture<T> result = new CompletableFuture<>();
         future.whenCompleteAsync(
@@ -37,7 +40,9 @@ public final class Failures {
         return result;
     }
 
-    /** Waits for a read. A read without a response counts as refused, because it has no effect. */
+    /**
+     * Waits for a read-only call. Any failure is thrown as a {@link RefusedException}, because a read has no effect.
+     */
     public static <T> T await(CompletableFuture<T> read) {
         try {
             return read.join();
@@ -46,7 +51,9 @@ public final class Failures {
         }
     }
 
-    /** Waits for a change, whose outcome may be unknown. */
+    /**
+     * Waits for a mutating call. Throws {@link OutcomeUnknownException} if the call failed but may have taken effect.
+     */
     public static <T> T awaitChange(CompletableFuture<T> change) {
         try {
             return change.join();

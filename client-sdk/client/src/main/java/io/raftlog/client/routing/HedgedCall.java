@@ -34,8 +34,8 @@ final class HedgedCall<A> {
     }
 
     /**
-     * The first response. If there is none, fails with {@code UNREACHABLE} or {@code WRONG_CLUSTER} and the failures of
-     * all nodes.
+     * Completes with the first successful response. If all nodes fail, the future fails with {@code UNREACHABLE} or
+     * {@code WRONG_CLUSTER}, and the message lists each node's failure.
      */
     static <A> CompletableFuture<A> firstResponse(
             List<NodeAddress> nodes, Function<NodeAddress, CompletableFuture<A>> call, ClientTimer timer) {
@@ -85,7 +85,7 @@ final class HedgedCall<A> {
                 .findFirst();
         return Failure.of(
                 wrongCluster.map(Failure::code).orElse(ErrorCode.UNREACHABLE),
-                "no node answered; tried: "
+                "no node responded; tried: "
                         + String.join(
                                 "; ",
                                 failures.stream()

@@ -11,8 +11,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the leader of one partition. Follows the newest hint; if that node fails, tries the other replicas round-robin,
- * because each of them knows the new leader once it is elected.
+ * Finds the leader of one partition. The search follows the newest leader hint. If that node fails, the other replicas
+ * are tried in round-robin order, because each of them learns the result of the election.
  *
  * <p>Confined to one sender, fetcher or call.
  */
@@ -25,7 +25,10 @@ public final class LeaderSearch {
     private final Backoff searching;
     private final Backoff busy;
 
-    /** The leader that failed. While it is set, a hint is followed directly only if it has a higher term. */
+    /**
+     * The last known leader that failed, or null. A hint that names the same node is trusted only if it has a higher
+     * term.
+     */
     private @Nullable LeaderHint distrusted;
 
     private @Nullable NodeAddress next;
@@ -65,8 +68,9 @@ public final class LeaderSearch {
     }
 
     /**
-     * Whether the replica is the failed leader and is still skipped. It is skipped at first, because the other replicas
-     * learn of its successor earlier. If no successor appears, it is tried again, because it may have recovered.
+     * Returns whether the replica is the failed leader and should still be skipped. The other replicas are tried first,
+     * because they learn of a new leader sooner. If no new leader appears, the failed one is retried, because it may
+     * have recovered.
      */
     private boolean isSkipped(NodeAddress replica) {
         return distrusted != null
@@ -74,12 +78,12 @@ public final class LeaderSearch {
                 && failedSinceDistrusted < FAILED_LEADER_SKIPS;
     }
 
-    /** A leader that is newer than the one at {@code current}, if one has been named since. */
+    /** Returns the known leader if it is a node other than {@code current}. */
     public Optional<NodeAddress> newerThan(NodeAddress current) {
         return trustedLeader().filter(leader -> !leader.equals(current));
     }
 
-    /** The node failed. Returns the delay in nanoseconds before {@link #target} is tried. */
+    /** Records a failed attempt at the node. Returns the backoff in nanoseconds before {@link #target} is tried. */
     public long failed(NodeAddress node, Optional<LeaderHint> hint) {
         boolean newer = hint.isPresent() && leaders.adopt(partition, hint.get());
         lastFailed = node;
@@ -102,12 +106,12 @@ public final class LeaderSearch {
         return searching.nextNanos();
     }
 
-    /** The leader is overloaded. Returns the delay in nanoseconds before it is tried again. */
+    /** Records that the leader is overloaded. Returns the backoff in nanoseconds before the next attempt. */
     public long busy() {
         return busy.nextNanos();
     }
 
-    /** The node has served a request as the leader. */
+    /** Records that the node has served a request as the leader, and resets the backoff. */
     public void succeeded(NodeAddress node) {
         searching.reset();
         busy.reset();

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The newest known leader of each partition. Epochs never go back, so stale hints are ignored.
+ * The newest known leader of each partition. A hint is ignored unless it has a higher leader epoch than the known one.
  *
  * <p>Thread-safe.
  */
@@ -19,7 +19,7 @@ final class LeaderTable {
         return Optional.ofNullable(leaders.get(partition));
     }
 
-    /** Stores the hint if it is newer than the known one; returns whether it was. */
+    /** Stores the hint if its epoch is higher than that of the known leader. Returns whether the hint was stored. */
     boolean adopt(PartitionId partition, LeaderHint hint) {
         boolean[] adopted = new boolean[1];
         leaders.compute(partition, (id, known) -> {

@@ -11,11 +11,15 @@ import java.util.Optional;
  *
  * <p>Immutable.
  *
- * @param fromMetadataLeader whether the node leads the metadata group, so that its copy is never behind
+ * @param fromMetadataLeader whether the node leads the metadata group, in which case its metadata is not stale
  * @param refusal the node's error for the requested topic, if there is one
  */
 record MetadataResponse(CachedCluster view, boolean fromMetadataLeader, Optional<Failure> refusal) {
-    /** @throws CallFailedException if the response is invalid; the node is then treated as unreachable */
+    /**
+     * Decodes a response.
+     *
+     * @throws CallFailedException if the response is invalid; the node is then treated as unreachable
+     */
     static MetadataResponse of(NodeAddress node, GetMetadataResponse response) {
         try {
             return new MetadataResponse(

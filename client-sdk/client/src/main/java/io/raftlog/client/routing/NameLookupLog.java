@@ -9,14 +9,14 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps gRPC from logging a stack trace each time a node's name cannot be resolved: the failed call reports that. What
- * gRPC logs for other channels of the application is kept.
+ * Suppresses the stack trace that gRPC logs whenever a node's host name cannot be resolved, because the failed call
+ * already reports the problem. Log records of the application's other gRPC channels are not affected.
  *
  * <p>Thread-safe.
  */
 final class NameLookupLog implements Filter {
     private static final String MESSAGE = "Failed to resolve name";
-    /** A strong reference: the JDK drops loggers, and their filters, that are not referenced. */
+    /** Held strongly, because the JDK garbage-collects unreferenced loggers together with their filters. */
     private static final Logger LOGGER = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
     private static final Set<NodeConnection> OURS = ConcurrentHashMap.newKeySet();

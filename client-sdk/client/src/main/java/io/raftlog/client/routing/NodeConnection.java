@@ -27,8 +27,8 @@ final class NodeConnection {
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
     /**
-     * Limits a connection attempt, because a machine without power neither accepts nor refuses it. The timeout applies
-     * to each IP address of a host name, and allows for one TCP retransmission after a second.
+     * The timeout of a connection attempt, which is needed because a powered-off machine does not respond at all. It
+     * applies to each IP address of a host name, and allows for one TCP retransmission after a second.
      */
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1_500);
 
@@ -60,7 +60,9 @@ final class NodeConnection {
         return address;
     }
 
-    /** Fails with {@link CallFailedException}. Cancelling the future cancels the call. */
+    /**
+     * Sends a unary call. The future fails with {@link CallFailedException}. Cancelling the future cancels the call.
+     */
     <Q, A> CompletableFuture<A> call(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
         connectNow();
         ClientCall<Q, A> call =
@@ -104,8 +106,8 @@ final class NodeConnection {
     }
 
     /**
-     * Skips the channel's own backoff, which would keep a node unreachable long after it is back. The client has its
-     * own delays between attempts.
+     * Resets gRPC's reconnect backoff, which would keep a node unreachable long after it has recovered. The client
+     * applies its own backoff between attempts.
      */
     private void connectNow() {
         if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {

@@ -9,12 +9,12 @@ public sealed interface OffsetQuery {
     /** The log start offset. */
     record Earliest() implements OffsetQuery {}
 
-    /** The end, after every record that was acknowledged before the query. */
+    /** The last stable offset, which is the end offset for consumers. */
     record Latest() implements OffsetQuery {}
 
     /** The high watermark. Unlike {@link Latest}, it includes the records of open transactions. */
     record HighWatermark() implements OffsetQuery {}
 
-    /** The first record with this timestamp, in milliseconds since 1970, or a later one. */
+    /** The first record whose timestamp is at or after {@code timestampMs}, in milliseconds since the epoch. */
     record AtTime(long timestampMs) implements OffsetQuery {}
 }

@@ -1,15 +1,15 @@
 package io.raftlog.client.routing;
 
-/** Receives the responses to the batches of one {@link ProduceStream}. Called on transport threads: must not block. */
+/** Receives the responses of one {@link ProduceStream}. The methods run on transport threads and must not block. */
 public interface ProduceListener {
-    /** The batch is on disk on a majority. */
+    /** Called when the batch has been committed. */
     void appended(long correlationId, long baseOffset, boolean duplicate);
 
     void refused(long correlationId, Failure failure);
 
     /**
-     * The stream broke, and no more responses will come. If the failure is definite, there was no connection, and
-     * nothing was sent. Called at most once, as the last call.
+     * Called when the stream has failed. This is the last call, and it is made at most once. A definite failure means
+     * that no connection was established, so nothing was sent.
      */
     void broken(Failure failure);
 }

@@ -14,7 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream of batches to one node. Batches arrive in the order in which they are sent, or not at all once it is broken.
+ * A produce stream to one node. Batches arrive in the order in which they are sent, until the stream fails.
  *
  * <p>Confined to one sending thread.
  */
@@ -33,7 +33,8 @@ public final class ProduceStream {
      * Sends batches of one partition in one request, in this order. Each gets its own response.
      *
      * @param correlationId the correlation id of the first batch; each following batch has the next higher id
-     * @param batches 1 to 64 batches, or the node ends the stream; their bytes must not change afterwards
+     * @param batches 1 to 64 batches, which must not be modified afterwards; any other count makes the node close the
+     *     stream
      */
     public void send(long correlationId, PartitionId partition, List<ByteBuffer> batches) {
         ProduceRequest.Builder request =
@@ -42,7 +43,7 @@ public final class ProduceStream {
         call.sendMessage(request.build());
     }
 
-    /** Nothing more will be sent. */
+    /** Half-closes the stream. No more batches may be sent. */
     public void finish() {
         call.halfClose();
     }
@@ -70,7 +71,7 @@ public final class ProduceStream {
         public void onClose(Status status, @Nullable Metadata trailers) {
             Status reason = status.isOk() ? Status.UNAVAILABLE.withDescription("the node ended the stream") : status;
             Failure failure = Failure.of(node, reason, call);
-            // Whatever ended the stream, batches sent before may have been appended.
+            // Unless the node was never reached, batches that were already sent may have been appended.
             listener.broken(failure.code() == ErrorCode.UNREACHABLE ? failure : failure.unknown());
         }
     }

@@ -1,7 +1,7 @@
 package io.raftlog.client.routing;
 
 /**
- * Identifies a producer to a partition. Sequences count within one identity.
+ * A producer id and epoch. Sequence numbers are counted separately for each identity.
  *
  * <p>Immutable.
  *

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Repeats a call until it succeeds, fails permanently, or reaches its deadline. It also ends if the timer is closed.
  *
- * <p>The failure describes all attempts. If one of them may have had an effect, the outcome is unknown, even if a later
- * one was refused.
+ * <p>The reported failure combines all attempts. If any attempt may have taken effect, the outcome is unknown, even if
+ * a later attempt was refused.
  *
- * <p>Thread-safe: attempts follow one another.
+ * <p>Thread-safe, because attempts never overlap.
  */
 final class Retry<A> {
     private final MethodDescriptor<?, ?> method;
@@ -42,6 +42,8 @@ final class Retry<A> {
     }
 
     /**
+     * Starts the first attempt, and returns a future for the final result.
+     *
      * @param method the method that each attempt calls
      * @param deadlineNanos the deadline by the timer's clock; no attempt starts after it
      * @param backoffNanos the delay before each further attempt
@@ -58,7 +60,11 @@ final class Retry<A> {
         return retry.result;
     }
 
-    /** @param earlier the combined failure of the earlier attempts */
+    /**
+     * Makes one attempt, and schedules a retry if it fails.
+     *
+     * @param earlier the combined failure of the earlier attempts
+     */
     private void tryOnce(@Nullable Failure earlier) {
         attempt.get().whenComplete((response, thrown) -> {
             if (thrown == null) {
@@ -78,7 +84,8 @@ final class Retry<A> {
     }
 
     private Failure combine(Failure earlier, Failure last) {
-        // The last attempt may have had only a millisecond left. Its timeout would hide why the others failed.
+        // The last attempt may have timed out only because the deadline was near. Report the earlier, more informative
+        // failure instead.
         boolean timedOut = last.code() == ErrorCode.TIMED_OUT || last.code() == ErrorCode.NOT_SENT;
         if (timedOut && (last.definite() || !earlier.definite())) {
             return earlier;

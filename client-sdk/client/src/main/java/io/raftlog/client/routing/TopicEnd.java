@@ -2,13 +2,17 @@ package io.raftlog.client.routing;
 
 import io.raftlog.protocol.ErrorCode;
 
-/** How a topic ceased to exist. */
+/** The ways in which a cached topic can cease to exist. */
 public enum TopicEnd {
     DELETED,
-    /** It was deleted, and another one with the same name was created. */
+    /** The topic was deleted, and a new topic with the same name was created. */
     CREATED_AGAIN;
 
-    /** @param advice what to do about the new topic */
+    /**
+     * Creates the failure for a request to the old topic.
+     *
+     * @param advice the hint to include if the topic was recreated
+     */
     public Failure failure(CachedTopic topic, String advice) {
         String deleted = "topic \"" + topic.name() + "\" (" + topic.id() + ") was deleted";
         return switch (this) {

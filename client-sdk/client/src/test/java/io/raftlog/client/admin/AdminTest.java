@@ -150,19 +150,19 @@ class AdminTest {
 
     @Slow("waits for the deadline of a gRPC call")
     @Test
-    void aNodeThatHangsDoesNotHoldUpTheOthersForLong() {
+    void aHangingNodeDoesNotBlockTheClusterDescription() {
         cluster.node(3).pause();
 
         ClusterDescription description = client.admin().describeCluster().join();
 
-        assertThat(description.nodes().get(2).unreachable()).contains("did not answer in time");
+        assertThat(description.nodes().get(2).unreachable()).contains("did not respond in time");
         assertThat(description.nodes().get(1).reachable()).isTrue();
     }
 
     @Test
     void aChangeWithoutAResponseHasAnUnknownOutcome() {
         cluster.clock().freeze();
-        // The nodes hang after the probe that precedes the change. One second of the request timeout is left then.
+        // Pause the nodes after the probe that precedes the change, and leave one second of the request timeout.
         cluster.onResponse(response -> {
             cluster.clock().advance(cluster.config().requestTimeout().minusSeconds(1));
             IntStream.rangeClosed(1, 3).forEach(id -> cluster.node(id).pause());
@@ -178,12 +178,11 @@ class AdminTest {
     }
 
     @Test
-    void aChangeGoesToANodeThatRuns() {
+    void aChangeIsSentToALiveNode() {
         for (int dead : List.of(1, 3)) {
             NodeAddress address = cluster.node(dead).address();
             cluster.node(dead).kill();
-            // A change is not retried if its connection breaks. So this call makes the client notice the broken
-            // connection first.
+            // A change is not retried if its connection breaks, so make the client notice the broken connection first.
             assertThatThrownBy(() -> client.admin().nodeStatus(address).join())
                     .cause()
                     .isInstanceOf(RaftlogException.class);

@@ -5,8 +5,8 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
 /**
- * Waits for conditions. Polls often, so that tests are fast, and has a long timeout, so that a loaded machine does not
- * fail them.
+ * Awaitility settings for tests. The short poll interval keeps tests fast, and the long timeout tolerates a loaded
+ * machine.
  */
 public final class Conditions {
     public static final Duration TIMEOUT = Duration.ofSeconds(40);

@@ -127,7 +127,7 @@ public final class FakeCluster implements AutoCloseable {
         return id;
     }
 
-    /** Partition p is led by node p mod n + 1; every node has a replica. */
+    /** Creates a topic with a replica on each of the n nodes. Partition p is led by node (p mod n) + 1. */
     public synchronized List<FakePartition> createTopic(String name, int partitions) {
         UUID id = PartitionId.toTopicId(UUID.randomUUID());
         List<FakePartition> created = new ArrayList<>();
@@ -138,7 +138,7 @@ public final class FakeCluster implements AutoCloseable {
         return created;
     }
 
-    /** The node keeps serving its current copy of the metadata. */
+    /** Makes the node keep serving its current metadata, which becomes stale with the next change. */
     public synchronized void freezeMetadata(int node) {
         frozenMetadata.put(node, metadata(node(node), GetMetadataRequest.getDefaultInstance()));
     }

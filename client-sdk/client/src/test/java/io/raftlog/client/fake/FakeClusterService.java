@@ -13,7 +13,7 @@ import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 
-/** The metadata calls of one node. */
+/** Implements the Cluster gRPC service for one fake node. */
 final class FakeClusterService extends ClusterGrpc.ClusterImplBase {
     private final FakeCluster cluster;
     private final FakeNode node;

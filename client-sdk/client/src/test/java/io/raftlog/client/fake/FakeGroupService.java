@@ -42,7 +42,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** The group calls of one node: node 1 delegates to the cluster's coordinator, and the others redirect to node 1. */
+/**
+ * Implements the Groups gRPC service for one fake node. Node 1 delegates to the coordinator, and all other nodes
+ * redirect to node 1.
+ */
 final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
     private static final Duration SESSION = Duration.ofSeconds(10);
     /** A placeholder subscription, because the model coordinator ignores subscriptions. */

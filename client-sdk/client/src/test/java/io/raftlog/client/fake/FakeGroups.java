@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /**
- * The group coordinator of a {@link FakeCluster}, and the faults of its responses.
+ * Holds the group coordinator of a {@link FakeCluster}, and injects faults into its responses.
  *
  * <p>Thread-safe.
  */

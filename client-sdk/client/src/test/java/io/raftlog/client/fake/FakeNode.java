@@ -126,7 +126,7 @@ public final class FakeNode {
         }
     }
 
-    /** Breaks the producers' streams, not the connections. */
+    /** Fails all produce streams, but keeps the connections open. */
     public void breakStreams() {
         streams.forEach(ProduceStream::breakNow);
     }

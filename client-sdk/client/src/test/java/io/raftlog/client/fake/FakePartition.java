@@ -22,7 +22,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** A partition's log, the same for all nodes, with the sequence check and the transactions of the real one. */
+/**
+ * An in-memory partition log that all fake nodes share. It checks sequence numbers and supports transactions like a
+ * real partition.
+ */
 public final class FakePartition {
     private record Producer(long id, short epoch) {
         static Producer of(RecordBatch batch) {
@@ -33,7 +36,7 @@ public final class FakePartition {
     private final PartitionId id;
     private final List<RecordBatch> batches = new ArrayList<>();
     private final Map<Producer, Deque<RecordBatch>> producers = new HashMap<>();
-    /** First offsets of the transactions that are not decided. */
+    /** The first offset of each open transaction. */
     private final Map<Producer, Long> open = new HashMap<>();
 
     private final Set<Producer> ended = new HashSet<>();

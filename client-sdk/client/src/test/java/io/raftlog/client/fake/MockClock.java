@@ -8,8 +8,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * A clock that follows the system's until a test freezes, advances or accelerates it. Tests configure generous
- * timeouts, which a loaded machine does not exceed, and let them expire with this clock.
+ * A clock that follows the system clock until a test freezes, advances or accelerates it. Tests configure timeouts that
+ * are too long to expire on a loaded machine, and then trigger them by advancing this clock.
  *
  * <p>Thread-safe.
  */
@@ -30,7 +30,7 @@ public final class MockClock implements ClientClock {
 
     @Override
     public void parkUntil(long deadlineNanos) {
-        // The thread registers before it reads the time, so that it misses no change of the clock.
+        // Register the thread before reading the time, so that a concurrent clock change unparks it.
         parked.put(Thread.currentThread(), deadlineNanos);
         LockSupport.parkNanos(this, systemNanosUntil(deadlineNanos));
         parked.remove(Thread.currentThread());
@@ -49,7 +49,7 @@ public final class MockClock implements ClientClock {
         parked.keySet().forEach(LockSupport::unpark);
     }
 
-    /** Only {@link #advance} moves the clock until {@link #resume}. */
+    /** Stops the clock until {@link #resume} is called. In the meantime, only {@link #advance} moves it. */
     public void freeze() {
         setRate(0);
     }

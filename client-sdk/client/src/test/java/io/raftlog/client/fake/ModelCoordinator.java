@@ -29,8 +29,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * A minimal coordinator of one group, which computes a target assignment for each member. A partition is assigned only
- * once its former owner no longer reports it as held, and only the owner commits its offset.
+ * A minimal coordinator of one group, which computes a target assignment for each member. A partition is reassigned
+ * only after its previous owner has released it. Only the owner may commit its offset.
  */
 public final class ModelCoordinator implements CoordinatorClient {
     /** The producer id that all transactions share. Each transaction has its own epoch. */
@@ -64,7 +64,11 @@ public final class ModelCoordinator implements CoordinatorClient {
     private BiConsumer<ProducerIdentity, Boolean> endTransaction = (producer, committed) -> {};
     private Predicate<PartitionId> exists = partition -> true;
 
-    /** @param partitions all partitions there are, with the names of their topics; all members read all of them */
+    /**
+     * Creates a coordinator whose members all subscribe to all partitions.
+     *
+     * @param partitions supplies the existing partitions, with their topic names
+     */
     public ModelCoordinator(Supplier<Map<PartitionId, String>> partitions) {
         this.partitions = partitions;
     }
@@ -178,7 +182,10 @@ public final class ModelCoordinator implements CoordinatorClient {
                         "\"" + profile.instanceId() + "\" is member " + other.profile.memberId()));
     }
 
-    /** Lets each owner keep its even share, and assigns the other partitions. */
+    /**
+     * Computes a sticky assignment: each member keeps its partitions up to an even share, and the rest are
+     * redistributed.
+     */
     private void rebalance() {
         groupEpoch++;
         Map<PartitionId, UUID> next = new HashMap<>();
@@ -212,7 +219,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         notifyMembers();
     }
 
-    /** What the member will have after the rebalance. */
+    /** Returns the target assignment of the member. */
     public synchronized Set<PartitionId> targetOf(UUID member) {
         Set<PartitionId> partitionsOfMember = new HashSet<>();
         target.forEach((partition, owner) -> {
@@ -367,7 +374,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         rebalance();
     }
 
-    /** Sets whether requests go unanswered. */
+    /** Sets whether all requests fail with a timeout. */
     public synchronized void silent(boolean now) {
         silent = now;
     }

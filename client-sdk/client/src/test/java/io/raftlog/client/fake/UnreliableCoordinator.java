@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/** A coordinator that sometimes loses a request or a response about transactions and offsets. */
+/** A coordinator client that drops some of the requests and responses for transactions and offsets. */
 public final class UnreliableCoordinator implements CoordinatorClient {
     public static final int LOST_REQUEST = 0;
     public static final int LOST_RESPONSE = 1;
@@ -26,6 +26,8 @@ public final class UnreliableCoordinator implements CoordinatorClient {
     private final IntSupplier faults;
 
     /**
+     * Wraps the model coordinator.
+     *
      * @param faults called before each request; returns {@link #LOST_REQUEST}, {@link #LOST_RESPONSE}, or any other
      *     value for no fault
      */

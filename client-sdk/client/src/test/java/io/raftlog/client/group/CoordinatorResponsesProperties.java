@@ -124,7 +124,7 @@ class CoordinatorResponsesProperties {
     void theJoinAndLeaveEpochsAreRejected() {
         for (int epoch : List.of(0, -1, -2, Integer.MIN_VALUE)) {
             refused(
-                    "a member with epoch " + epoch,
+                    "invalid member epoch " + epoch,
                     () -> CoordinatorResponses.heartbeat(
                             HEARTBEAT,
                             ASSIGNED.toBuilder().setMemberEpoch(epoch).build()));
@@ -135,7 +135,7 @@ class CoordinatorResponsesProperties {
     void anInvalidIntervalIsRejectedAndAValidOneIsClamped() {
         for (int interval : List.of(0, -1, 10_000, Integer.MAX_VALUE)) {
             refused(
-                    "heartbeats every " + interval + " ms in a session of 10000 ms",
+                    "invalid heartbeat interval of " + interval + " ms for a session timeout of 10000 ms",
                     () -> heartbeats(interval, 10_000));
         }
         assertThat(heartbeats(1, 10_000).interval()).isEqualTo(Duration.ofMillis(10));
@@ -162,7 +162,7 @@ class CoordinatorResponsesProperties {
     }
 
     @Example
-    void oneTopicHasOneNameAndADeletedOneHasNone() {
+    void aTopicIdHasOneNameWhichIsEmptyIfTheTopicWasDeleted() {
         refused("topics orders and others have the same id", () -> assigned("orders", "others"));
         refused("an invalid topic name of 7 characters", () -> assigned("or ders"));
         refused("an invalid topic name of 70000 characters", () -> assigned("x".repeat(70_000)));
@@ -180,7 +180,7 @@ class CoordinatorResponsesProperties {
 
     @Example
     void aResponseThatOmitsAPartitionIsRejected() {
-        String half = "requested 2 partitions, got a response for 1, not the same";
+        String half = "requested 2 partitions, got a response for 1; the partitions do not match";
 
         refused(
                 half,
@@ -195,7 +195,7 @@ class CoordinatorResponsesProperties {
     @Example
     void anInvalidOffsetIsRejected() {
         refused(
-                "offset -2 is committed",
+                "invalid committed offset -2",
                 () -> CoordinatorResponses.offsets(
                         BOTH,
                         FETCHED.toBuilder()

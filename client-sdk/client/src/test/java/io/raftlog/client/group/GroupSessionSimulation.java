@@ -20,13 +20,13 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 
-/** Members join, leave, lose responses and are fenced, against a {@link ModelCoordinator}. */
+/** Simulates members that join, leave, lose responses and are fenced, against a {@link ModelCoordinator}. */
 final class GroupSessionSimulation {
     private static final UUID TOPIC = new UUID(1, 1L << 32);
     private static final GroupSubscription SUBSCRIPTION = new GroupSubscription(Set.of("orders"), "");
     private static final int STEPS_TO_SETTLE = 24;
 
-    /** A member, and what its application believes it may read. */
+    /** A simulated member, with the partitions that its application is reading. */
     private static final class Member {
         final MemberProfile profile;
         final GroupSessionState state = new GroupSessionState(SUBSCRIPTION);
@@ -118,7 +118,7 @@ final class GroupSessionSimulation {
         }
     }
 
-    /** A request that the member abandoned long ago reaches the coordinator; its response is lost. */
+    /** Delivers a delayed request that the member has already abandoned. The response is dropped. */
     private void arriveLate() {
         if (!delayed.isEmpty()) {
             delayed.remove(random.nextInt(delayed.size())).run();
@@ -132,10 +132,11 @@ final class GroupSessionSimulation {
                 try {
                     coordinator.handleHeartbeat(member.profile, heartbeat.get());
                 } catch (CallFailedException e) {
-                    // The refusal is lost too.
+                    // The member does not see the error, because the response is lost.
                 }
             };
-            // A join is never delayed, because it would create a member without a client until that member expires.
+            // A join is never delayed, because a late join would create an orphaned member that stays until its session
+            // expires.
             if (lateHeartbeats && heartbeat.get().epoch() != MemberHeartbeat.JOIN && random.nextBoolean()) {
                 delayed.add(arrival);
             } else {
@@ -146,7 +147,7 @@ final class GroupSessionSimulation {
         }
     }
 
-    /** The application does one thing: takes a change, or releases a revoked partition. */
+    /** Runs one step of the application, which either handles an assignment change or releases a revoked partition. */
     private void work(Member member) {
         if (!member.stopping.isEmpty() && random.nextBoolean()) {
             PartitionId done = member.stopping.iterator().next();
@@ -193,7 +194,7 @@ final class GroupSessionSimulation {
         Set<PartitionId> read = new HashSet<>();
         for (Member member : members) {
             assertThat(member.reading)
-                    .as("what %s reads", member.state.phase())
+                    .as("the partitions read by a member in phase %s", member.state.phase())
                     .isEqualTo(coordinator.targetOf(member.profile.memberId()));
             assertThat(member.state.needsImmediateHeartbeat()).isFalse();
             read.addAll(member.reading);

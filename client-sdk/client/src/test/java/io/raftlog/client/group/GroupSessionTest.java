@@ -23,7 +23,7 @@ import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A member whose coordinator responds immediately, with changing assignments. */
+/** Tests a session against a coordinator that responds immediately and keeps changing the assignment. */
 @Timeout(60)
 class GroupSessionTest {
     private static final Duration HOUR = Duration.ofHours(1);
@@ -32,7 +32,7 @@ class GroupSessionTest {
 
     private final MockClock clock = new MockClock();
 
-    /** Computes the assignment from the number of the heartbeat. Its long polls return immediately. */
+    /** A coordinator whose assignment is a function of the heartbeat count. Its long polls return immediately. */
     private static final class FlappingCoordinator implements CoordinatorClient {
         final AtomicLong heartbeats = new AtomicLong();
         private final LongFunction<Map<PartitionId, String>> assignments;
@@ -128,7 +128,7 @@ class GroupSessionTest {
         GroupSession member = member(coordinator);
 
         clock.runAccelerated(() -> await().until(() -> coordinator.heartbeats.get() >= 250));
-        // With the clock frozen, no heartbeats add changes while these are counted.
+        // Freeze the clock, so that no heartbeat adds changes while the pending ones are counted.
         clock.freeze();
 
         assertThat(taken(member)).hasSizeBetween(90, 110);
@@ -166,7 +166,7 @@ class GroupSessionTest {
     }
 
     @Test
-    void aTopicThatLosesItsNameKeepsTheOneThatItHad() throws Exception {
+    void aDeletedTopicKeepsItsLastKnownName() throws Exception {
         var coordinator =
                 new FlappingCoordinator(true, heartbeat -> Map.of(partition(1), heartbeat == 1 ? "orders" : ""));
         GroupSession member = member(coordinator);

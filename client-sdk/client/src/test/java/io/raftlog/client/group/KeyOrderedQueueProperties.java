@@ -18,7 +18,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Records with several keys are delivered, finished, failed and retried, while partitions are revoked and reassigned.
+ * Tests the queue with random deliveries, completions, failures and retries, while partitions are revoked and
+ * reassigned.
  */
 class KeyOrderedQueueProperties {
     private static final int CONCURRENCY = 3;
@@ -28,7 +29,7 @@ class KeyOrderedQueueProperties {
     private final Map<TopicPartition, Set<Long>> open = new HashMap<>();
     private final Set<TopicPartition> leaving = new HashSet<>();
 
-    /** The last record of each partition and key that was done. */
+    /** The offset of the last finished record, by partition and key. */
     private final Map<String, Long> lastDone = new HashMap<>();
 
     private final KeyOrderedQueue<String> work = new KeyOrderedQueue<>(CONCURRENCY);
@@ -94,7 +95,7 @@ class KeyOrderedQueueProperties {
         }
     }
 
-    /** Drains the partition. Once it is idle, it is assigned again from its committable offset. */
+    /** Drains the partition. Once it is idle, reassigns it starting at its committable offset. */
     private void leave(Random random, TopicPartition partition) {
         if (!leaving.contains(partition) && random.nextInt(10) > 0) {
             return;
@@ -135,10 +136,12 @@ class KeyOrderedQueueProperties {
         assertThat(work.idleNanos(400)).isEqualTo(300);
         work.done(first, 400);
         assertThat(work.idleNanos(400))
-                .as("what another partition does is no help")
+                .as("progress in another partition does not count")
                 .isEqualTo(300);
         work.drain(stuck);
-        assertThat(work.idleNanos(500)).as("nor that it is to go").isEqualTo(400);
+        assertThat(work.idleNanos(500))
+                .as("draining does not count as progress")
+                .isEqualTo(400);
     }
 
     @Example
@@ -158,7 +161,7 @@ class KeyOrderedQueueProperties {
         assertThat(work.idleNanos(now + 900)).isZero();
     }
 
-    /** Every record of a partition that is not draining is eventually processed. */
+    /** Processes all remaining records, and asserts that only draining partitions have unfinished records left. */
     private void finish(long now) {
         Random first = new Random(0);
         while (!running.isEmpty() || begin(now + 100)) {

@@ -24,7 +24,7 @@ class ProcessedOffsetsProperties {
             List<Long> inFlight =
                     delivered.stream().filter(each -> !done.contains(each)).toList();
             if (inFlight.isEmpty() || random.nextBoolean()) {
-                // Compaction leaves gaps.
+                // Skip some offsets, as compaction does.
                 next += random.nextInt(3) == 0 ? random.nextInt(5) : 0;
                 offsets.delivered(next);
                 delivered.add(next++);

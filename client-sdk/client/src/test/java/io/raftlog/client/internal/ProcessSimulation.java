@@ -45,10 +45,11 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Group members that copy the offset of each input record to an output topic, in transactions. Requests to the
- * coordinator and its responses are lost, members crash, and members are fenced in the middle of a commit.
+ * Simulates group members that copy the offset of each input record to an output topic, in transactions. The injected
+ * faults are lost coordinator requests and responses, member crashes, and fencing in the middle of a commit.
  *
- * <p>The seed determines the run: one thread takes all steps, and each commit ends before the next step.
+ * <p>A run is deterministic for its seed, because one thread executes all steps and each commit completes before the
+ * next step.
  */
 final class ProcessSimulation implements AutoCloseable {
     private static final int PARTITIONS = 3;
@@ -97,7 +98,7 @@ final class ProcessSimulation implements AutoCloseable {
         switch (random.nextInt(20)) {
             case 0 -> coordinator.expire(member.profile.memberId());
             case 1 -> {
-                // A crash, and a restart as another member.
+                // The member crashes and restarts with a new member id.
                 member.sender.close();
                 coordinator.expire(member.profile.memberId());
                 members.set(members.indexOf(member), new Member());
@@ -108,7 +109,10 @@ final class ProcessSimulation implements AutoCloseable {
         }
     }
 
-    /** Without faults, a few rounds are enough to rejoin, to rebalance and to commit the rest. */
+    /**
+     * Disables the faults, and runs enough rounds for all members to rejoin, rebalance and commit the remaining
+     * records.
+     */
     private void drain() throws Exception {
         faults = false;
         for (int round = 0; round < 8; round++) {
@@ -142,7 +146,10 @@ final class ProcessSimulation implements AutoCloseable {
         cluster.close();
     }
 
-    /** The SDK's classes for output and commits, with a synchronous model of the session around them. */
+    /**
+     * A simulated member. It uses the real classes for output and commits, and a synchronous model of the group
+     * session.
+     */
     private final class Member implements Membership {
         final MemberProfile profile = new MemberProfile(
                 "copy", new UUID(random.nextLong(), random.nextLong()), "", "test", Duration.ofHours(1));
@@ -171,7 +178,9 @@ final class ProcessSimulation implements AutoCloseable {
                 Runnable::run);
         private int epoch = MemberHeartbeat.JOIN;
 
-        /** Runs before each request to the coordinator, and so in the middle of a commit. */
+        /**
+         * Chooses the fault for the next coordinator request. It may also fence the member in the middle of a commit.
+         */
         private int nextFault() {
             if (!faults) {
                 return Integer.MAX_VALUE;

@@ -25,8 +25,8 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * A lane on a network that loses connections and responses, delivers requests of lost connections late, and changes
- * leaders, against a {@link ModelBroker}.
+ * Simulates a {@link PartitionLane} against a {@link ModelBroker}. The network drops connections and responses,
+ * delivers the requests of dropped connections late, and changes leaders.
  */
 final class LaneSimulation {
     /** Optional faults. */
@@ -202,7 +202,7 @@ final class LaneSimulation {
     }
 
     private void forget() {
-        // A producer expires long after its last request, so none of its requests is still in flight.
+        // Drop all in-flight requests, because producer state expires only long after the producer's last request.
         connections.forEach(each -> each.requests.clear());
         broker.forgetProducers();
     }
@@ -231,7 +231,7 @@ final class LaneSimulation {
                 receive(response);
             }
         }
-        // The remaining delayed requests arrive.
+        // Deliver the remaining delayed requests.
         connections.forEach(each -> each.requests.forEach(request -> {
             assertThat(request.isIntact())
                     .as("bytes in flight are not modified")
@@ -241,12 +241,12 @@ final class LaneSimulation {
     }
 
     private void verify() {
-        assertThat(settled).as("each once, in order").containsExactlyElementsOf(added);
-        assertThat(broker.log()).as("nothing twice").doesNotHaveDuplicates();
+        assertThat(settled).as("each batch is settled once, in order").containsExactlyElementsOf(added);
+        assertThat(broker.log()).as("no batch is appended twice").doesNotHaveDuplicates();
         List<ProducerBatch> acknowledged =
                 settled.stream().filter(each -> each.status == Status.APPENDED).toList();
         assertThat(broker.log().stream().filter(acknowledged::contains).toList())
-                .as("all that is acknowledged, in order")
+                .as("acknowledged batches are in the log, in order")
                 .isEqualTo(acknowledged);
         long offset = 0;
         for (ProducerBatch batch : broker.log()) {
@@ -258,11 +258,15 @@ final class LaneSimulation {
         for (ProducerBatch batch : settled) {
             Failure failure = batch.failure;
             if (failure != null && failure.definite()) {
-                assertThat(broker.log()).as("certainly not appended").doesNotContain(batch);
+                assertThat(broker.log())
+                        .as("a definitely failed batch is not in the log")
+                        .doesNotContain(batch);
             }
         }
         if (faults.isEmpty()) {
-            assertThat(acknowledged).as("nothing fails without a reason").hasSameSizeAs(added);
+            assertThat(acknowledged)
+                    .as("no batch fails unless a fault is enabled")
+                    .hasSameSizeAs(added);
         }
     }
 

@@ -26,7 +26,7 @@ class PartitionBufferTest {
 
     /** Covers a race: the sender finds no closed batch, then a batch fills up before the sender closes the open one. */
     @Test
-    void aBatchThatIsClosedEarlyComesAfterThoseThatWereFullBefore() {
+    void aBatchThatIsClosedEarlyDoesNotOvertakeFullBatches() {
         assertThat(buffer.takeClosed()).isNull();
         int first = fill(0);
 
@@ -56,7 +56,7 @@ class PartitionBufferTest {
         assertThat(fill(0)).isLessThan(before);
     }
 
-    /** Adds records until one is the first of another batch; returns the size of the full one. */
+    /** Adds records until a batch is full, and returns the number of records in that batch. */
     private int fill(long nowNanos) {
         for (int i = 0; ; i++) {
             Added added = buffer.add(0, null, ByteBuffer.allocate(10), List.of(), NO_CALLBACK, 1, nowNanos);

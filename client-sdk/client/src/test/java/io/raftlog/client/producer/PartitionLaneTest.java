@@ -120,7 +120,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void aRefusalOfEveryAttemptLeavesNoDoubt() {
+    void aBatchIsNotInDoubtIfEveryAttemptWasRefused() {
         pipeline();
         assertThat(refused(1, ErrorCode.NOT_LEADER)).isEqualTo(Next.FIND_LEADER);
         assertThat(batches.get(2).isInDoubt()).isTrue();
@@ -163,8 +163,8 @@ class PartitionLaneTest {
     }
 
     /**
-     * Once a partition has expired the producer, it would append the resent batch again, as the first of a new
-     * producer.
+     * After the producer state has expired, the partition could not deduplicate a resent batch and would append it
+     * again.
      */
     @Test
     void aBatchInDoubtIsNotResentOnceItsProducerMayHaveExpired() {
@@ -215,7 +215,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void aBatchRefusedAfterAnAbandonedOneNamesThatAsTheCause() {
+    void aBatchRefusedAfterAnUnknownOutcomeReportsTheEarlierFailure() {
         pipeline();
         lane.onDisconnect();
         sent();
@@ -230,7 +230,7 @@ class PartitionLaneTest {
     }
 
     @Test
-    void aForgottenProducerGetsANewIdentityUnlessTheBatchMayBeThere() {
+    void anUnknownProducerGetsANewIdentityUnlessItsBatchIsInDoubt() {
         pipeline();
         refused(1, ErrorCode.UNKNOWN_PRODUCER);
         assertThat(lane.needsIdentity()).isTrue();
@@ -280,7 +280,7 @@ class PartitionLaneTest {
         assertThat(wide.nextToSend(MAX_BYTES)).containsExactly(all.get(0));
         all.subList(1, 20).forEach(wide::add);
         assertThat(wide.nextToSend(MAX_BYTES))
-                .as("whether the node leads is not known yet")
+                .as("the leader is not confirmed yet")
                 .isEmpty();
         wide.appended(all.get(0), 1, 0, false);
 

@@ -50,7 +50,7 @@ class StickyPartitionsTest {
     }
 
     @Test
-    void partitionsThatAreAddedGetTheirShareToo() {
+    void addedPartitionsAreUsedToo() {
         sticky.partition(topic(1), 0);
         Set<Integer> chosen = new HashSet<>();
 

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A client cancels calls until the node closes its connection, as when a thousand consumers close at once. The tests
- * check the other calls on that connection.
+ * Tests the calls in flight on a connection that the node closes because the client has cancelled too many calls. This
+ * can happen when a thousand consumers close at once.
  */
 @Timeout(60)
 class CancelledCallsTest {
@@ -51,8 +51,8 @@ class CancelledCallsTest {
     }
 
     @Test
-    void aChangeMayHaveHappened() {
-        // The node hangs after the probe that precedes the change.
+    void aChangeHasAnUnknownOutcome() {
+        // Pause the node after the probe that precedes the change.
         cluster.onResponse(response -> {
             node.pause();
             return response;

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Closing the timer completes everything that waits for it. */
+/** Tests that closing the timer completes all pending tasks and futures. */
 class ClientTimerTest {
     private static final Duration NEVER = Duration.ofHours(1);
 
@@ -52,7 +52,7 @@ class ClientTimerTest {
     }
 
     @Test
-    void aRetryThatWaitsWhenTheTimerIsClosedFailsAsItsLastAttemptDid() {
+    void closingTheTimerFailsAPendingRetryWithItsLastError() {
         Failure failure = Failure.of(ErrorCode.NOT_LEADER, "another node leads");
         CompletableFuture<String> response = Retry.untilDeadline(
                 GroupsGrpc.getCommitOffsetsMethod(),

@@ -60,7 +60,7 @@ class LeaderSearchTest {
     }
 
     @Test
-    void anOlderHintDoesNotUndoWhatIsKnown() {
+    void aStaleHintIsIgnored() {
         leaders.adopt(PARTITION, hint(C, 6));
 
         search.failed(B, Optional.of(hint(A, 5)));
@@ -128,7 +128,7 @@ class LeaderSearchTest {
     }
 
     @Test
-    void aReplicaThatTurnsOutToLeadIsKept() {
+    void aReplicaThatServesARequestRemainsTheTarget() {
         leaders.adopt(PARTITION, hint(A, 5));
         search.failed(A, Optional.empty());
         NodeAddress found = search.target().orElseThrow();

@@ -16,10 +16,10 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** What a caller may conclude from a call whose attempts all failed. */
+/** Tests whether a call whose attempts all failed is reported as refused or as having an unknown outcome. */
 class RetryProperties {
     @Property(tries = 300)
-    void aChangeIsRefusedOnlyIfEveryAttemptWas(@ForAll("attempts") List<Failure> attempts) {
+    void aChangeIsRefusedOnlyIfEveryAttemptWasRefused(@ForAll("attempts") List<Failure> attempts) {
         assertThat(failureAfter(GroupsGrpc.getCommitOffsetsMethod(), attempts).definite())
                 .isEqualTo(attempts.stream().allMatch(Failure::definite));
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A node advertises a name that this machine cannot resolve. */
+/** Tests a connection to a node whose advertised host name cannot be resolved. */
 @Timeout(120)
 class UnresolvedNameTest {
     private static final NodeAddress NOWHERE = new NodeAddress("nosuchhost.invalid", 9401);

@@ -44,7 +44,7 @@ public final class FileSink extends SinkConnector {
         return Writer.class;
     }
 
-    /** One task, because there is one file. */
+    /** Uses a single task, because all lines go to one file. */
     @Override
     public List<Map<String, String>> taskConfigs(int maxTasks) {
         return List.of(settings);
@@ -67,7 +67,7 @@ public final class FileSink extends SinkConnector {
             file = Optional.ofNullable(settings.get("file")).map(Path::of);
         }
 
-        /** The lines are on disk when this returns, so there is nothing to flush before a commit. */
+        /** Writes and syncs the lines, so that nothing is left to flush before an offset commit. */
         @Override
         public void put(Collection<SinkRecord> records) {
             List<String> lines = records.stream()

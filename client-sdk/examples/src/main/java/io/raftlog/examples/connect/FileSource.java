@@ -37,7 +37,7 @@ public final class FileSource extends SourceConnector {
                 .define("topic", ConfigDef.Type.STRING, Importance.HIGH, "The topic for its lines.");
     }
 
-    /** The position alone decides what is read next, so Connect can commit it in one transaction with the records. */
+    /** Supports exactly-once delivery, because the source offset alone determines what is read next. */
     @Override
     public ExactlyOnceSupport exactlyOnceSupport(Map<String, String> settings) {
         return ExactlyOnceSupport.SUPPORTED;
@@ -95,7 +95,10 @@ public final class FileSource extends SourceConnector {
             return records;
         }
 
-        /** A last line without its line feed is still being written, and is left for a later poll. */
+        /**
+         * Reads the complete lines after the current position. A last line without a line feed is left for a later
+         * poll.
+         */
         private List<SourceRecord> readLines() {
             try (var in = new BufferedInputStream(Files.newInputStream(file))) {
                 in.skipNBytes(position);

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Destroys the cluster in a directory when this JVM ends, even if it is killed. A shell process reads from a pipe, and
- * notices when the JVM's end of the pipe is closed. Normally the cluster is already destroyed by then.
+ * Destroys a cluster when this JVM exits, even if the JVM is killed. A watchdog shell reads from a pipe, and runs the
+ * cleanup when the JVM's end of the pipe closes. After a normal exit there is nothing left to clean up.
  */
 final class ClusterCleanup implements AutoCloseable {
     /**
@@ -48,7 +48,7 @@ final class ClusterCleanup implements AutoCloseable {
                 directory.toString());
         try {
             return new ClusterCleanup(new ProcessBuilder(command)
-                    // The shell must not keep a directory in use that a user wants to delete.
+                    // Run in the root directory, so that the shell does not keep the user's working directory in use.
                     .directory(new File("/"))
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .redirectError(ProcessBuilder.Redirect.DISCARD)

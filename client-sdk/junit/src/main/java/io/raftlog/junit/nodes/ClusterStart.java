@@ -18,12 +18,12 @@ import java.util.OptionalLong;
  */
 record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup cleanup) {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
-    /** The memory that a node needs with a few topics; half of it is its heap. */
+    /** The memory that a node with a few topics needs. About half of it is heap. */
     static final long NODE_BYTES = 350L << 20;
 
     private static final Path MEMORY = Path.of("/proc/meminfo");
 
-    /** Returns when every node is ready. */
+    /** Starts a cluster and waits until every node is ready. */
     static ClusterStart of(int nodes) {
         requireMemory(nodes, availableBytes());
         try {

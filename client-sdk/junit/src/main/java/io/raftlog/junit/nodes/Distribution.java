@@ -26,7 +26,10 @@ final class Distribution {
 
     private Distribution() {}
 
-    /** The main jar, with its libraries beside it; empty if the artifact is not on the class path. */
+    /**
+     * Unpacks the distribution if necessary and returns its main jar. Returns empty if the artifact is not on the class
+     * path.
+     */
     static Optional<Path> unpacked() {
         URL mark = Distribution.class.getClassLoader().getResource(MARK);
         try {
@@ -59,7 +62,7 @@ final class Distribution {
         return folder.resolve(main);
     }
 
-    /** A hash that differs between two builds, even of the same version. */
+    /** Returns a hash of the entries, which distinguishes different builds of the same version. */
     private static int contents(List<JarEntry> entries) {
         return entries.stream()
                 .map(entry -> entry.getName() + entry.getCrc())
@@ -74,7 +77,7 @@ final class Distribution {
         return Files.createDirectories(caches.resolve("raftlog"));
     }
 
-    /** The folder appears atomically, so that other JVMs never see it incomplete. */
+    /** Unpacks into a temporary folder and renames it, so that other JVMs never see an incomplete distribution. */
     private static void unpack(JarFile artifact, List<JarEntry> entries, Path folder) throws IOException {
         Path work = Files.createTempDirectory(folder.getParent(), "unpacking-");
         try {

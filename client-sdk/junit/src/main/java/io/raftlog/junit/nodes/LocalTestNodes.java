@@ -10,20 +10,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Nodes in processes on this machine. */
+/** The implementation of {@link TestNodes} that runs nodes as local processes. */
 public final class LocalTestNodes implements TestNodes {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
 
     private final ClusterStart start;
     private final LocalCluster local;
 
-    /** Returns when every node is ready. */
+    /** Starts the nodes and waits until all are ready. */
     public LocalTestNodes(int nodes) {
         this.start = ClusterStart.of(nodes);
         this.local = start.cluster();
     }
 
-    /** A failure with the error code and the advice of the local cluster. */
+    /** Converts the exception to a failure whose message includes the error code and the advice. */
     static Failure failure(String what, LocalClusterException cause) {
         List<String> lines = new ArrayList<>();
         lines.add(what + ": " + cause.code().label() + " " + cause.getMessage());

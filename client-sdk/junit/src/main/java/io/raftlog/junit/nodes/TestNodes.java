@@ -6,13 +6,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of a cluster, and the network between them. It uses only types of the JDK, because caller and
+ * The nodes of a cluster, and the network between them. This interface uses only JDK types, because the caller and the
  * implementation have different class loaders.
  *
- * <p>Thread-safe, if only one test uses it at a time. Every method may throw a {@link Failure}.
+ * <p>Thread-safe, but only one test may use the nodes at a time. Every method may throw a {@link Failure}.
  */
 public interface TestNodes extends AutoCloseable {
-    /** An operation on the nodes failed. The message says why, with the last lines of a node's log if that helps. */
+    /** Thrown when an operation on the nodes fails. The message may include the last lines of a node's log. */
     final class Failure extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -32,17 +32,17 @@ public interface TestNodes extends AutoCloseable {
 
     void kill(int node);
 
-    /** Returns when the node is ready. */
+    /** Restarts a node and waits until it is ready. */
     void restart(int node);
 
     void pause(int node);
 
     void resume(int node);
 
-    /** Cuts the network between a node and others, both ways. */
+    /** Cuts the network links between a node and the other given nodes, in both directions. */
     void cut(int node, Set<Integer> others);
 
-    /** Heals all faults. Returns when the processes run; they may not be ready yet. */
+    /** Heals all faults. When this returns, all processes are running, but the nodes may not be ready yet. */
     void heal();
 
     /** Stops the nodes and deletes their files. */

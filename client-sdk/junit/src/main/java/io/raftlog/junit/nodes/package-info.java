@@ -1,6 +1,6 @@
 /**
- * The nodes of a test's cluster. The nodes and their controller run with the classes of the distribution and not with
- * those of the tested application, which may need other versions of the same libraries.
+ * Runs the nodes of a test cluster. The nodes and the code that controls them use the classes of the distribution,
+ * because the application under test may need other versions of the same libraries.
  */
 @NullMarked
 package io.raftlog.junit.nodes;

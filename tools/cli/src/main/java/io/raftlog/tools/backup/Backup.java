@@ -26,14 +26,14 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * One backup of a running cluster. The groups' committed offsets are read first, and then each partition is copied up
- * to its current end. So no committed offset is ahead of the copied records, and the backup contains every record that
- * was acknowledged before it began.
+ * Creates a backup of a running cluster. The groups' committed offsets are read first, and then each partition is
+ * copied up to its current end. As a result, no committed offset is ahead of the copied records, and the backup
+ * contains every record that was acknowledged before it began.
  *
  * <p>Confined to one thread, except that partitions are copied in parallel.
  */
 public final class Backup {
-    /** What a finished backup contains. */
+    /** The folder and the manifest of a complete backup. */
     public record Result(Path folder, Manifest manifest) {}
 
     /** Receives the progress of a backup. Called by several threads. */
@@ -79,7 +79,7 @@ public final class Backup {
         }
     }
 
-    /** Reads a backup, or the newest one in a folder. Fails if anything in it is damaged, missing or invalid. */
+    /** Verifies a backup, or the newest backup in a folder. Throws if any part of it is missing, damaged or invalid. */
     public static Result verify(Path folder) throws Exception {
         Path backup = BackupFolder.find(folder);
         Manifest manifest = Manifest.read(backup);

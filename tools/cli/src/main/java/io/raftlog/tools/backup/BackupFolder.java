@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The folder with the backups of a cluster. Each is in a folder of its own, named after the time when it began, and is
- * complete without the others. Files that several backups have in common are hard links, and take their space once.
+ * The folder that holds the backups of a cluster. Each backup is a self-contained subfolder that is named after its
+ * start time. Files that several backups share are hard-linked, so they are stored only once.
  *
  * <p>Only one process at a time can open the folder for writing.
  */
@@ -34,7 +34,10 @@ final class BackupFolder implements AutoCloseable {
     private static final DateTimeFormatter NAME_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS'Z'").withZone(ZoneOffset.UTC);
     private static final String INCOMPLETE = ".incomplete";
-    /** The name of an incomplete backup. Other files in the folder are the user's, whatever their names end with. */
+    /**
+     * The name pattern of an incomplete backup. It is strict, so that a user's files are never mistaken for one and
+     * deleted.
+     */
     private static final Pattern INCOMPLETE_NAME =
             Pattern.compile("\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\d\\.\\d{3}Z\\.incomplete");
 
@@ -82,12 +85,15 @@ final class BackupFolder implements AutoCloseable {
         } catch (OverlappingFileLockException e) {
             return false;
         } catch (IOException e) {
-            // Some network file systems have no locks. They can still hold backups.
+            // Some network file systems do not support locks. Proceed without the lock, so that backups to them still
+            // work.
             return true;
         }
     }
 
-    /** Deletes the unfinished files of interrupted backups. They are of no use, and may have filled the disk. */
+    /**
+     * Deletes the partially written files of interrupted backups. They cannot be resumed, and may have filled the disk.
+     */
     private static void removeUnfinished(Path folder) throws IOException {
         try (Stream<Path> entries = Files.list(folder)) {
             for (Path backup : entries.filter(BackupFolder::isIncomplete).toList()) {
@@ -120,14 +126,14 @@ final class BackupFolder implements AutoCloseable {
         }
     }
 
-    /** The newest complete backup, and interrupted ones after it; the newest first. */
+    /** Returns the newest complete backup and any interrupted backups that followed it, newest first. */
     private static List<Previous> previous(Path folder) throws IOException {
         List<Previous> found = new ArrayList<>();
         for (Path each : newestFirst(folder)) {
             try {
                 found.add(new Previous(each, Manifest.read(each)));
             } catch (CommandFailure damaged) {
-                // Try an older backup. Without any, everything is copied.
+                // Skip the damaged backup and try an older one. If there is none, all records are copied.
                 continue;
             }
             if (!isIncomplete(each)) {
@@ -169,7 +175,10 @@ final class BackupFolder implements AutoCloseable {
         return Files.createDirectory(folder.resolve(NAME_FORMAT.format(now) + INCOMPLETE));
     }
 
-    /** A topic's folder. Topics are in a subfolder, because one may be named like the manifest. */
+    /**
+     * Returns the folder of a topic. Topics are kept in a subfolder, so that a topic name cannot collide with the
+     * manifest.
+     */
     static Path of(Path backup, String topic) {
         return backup.resolve(TOPICS).resolve(topic);
     }
@@ -179,15 +188,17 @@ final class BackupFolder implements AutoCloseable {
     }
 
     /**
-     * Links the files with a partition's first records from an earlier backup, instead of copying them again.
+     * Hard-links the oldest files of a partition from an earlier backup, so that their records need not be copied
+     * again.
      *
-     * @param first the first offset that is still retained
+     * @param first the partition's current log start offset
      * @return the linked files; empty if there are none
      */
     List<RecordFile> link(Topic topic, int partition, long first, Path into) throws IOException {
         for (Previous backup : previous) {
             List<RecordFile> files = backup.manifest().topics().stream()
-                    // Compaction may have removed a tombstone since, so an old file could revive its key.
+                    // Files of compacted topics are not reused. Compaction may have removed a tombstone since, and an
+                    // old file would then resurrect the deleted key.
                     .filter(known -> known.id().equals(topic.id()) && !known.compacted() && !topic.compacted())
                     .flatMap(known -> known.partitions().stream())
                     .filter(known -> known.partition() == partition)

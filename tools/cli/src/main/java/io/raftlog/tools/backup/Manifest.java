@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a backup contains: the file {@value #NAME} in its folder.
+ * The table of contents of a backup, stored as {@value #NAME} in the backup's folder.
  *
  * <p>Immutable.
  *
@@ -42,6 +42,8 @@ public record Manifest(
     }
 
     /**
+     * A topic in the backup.
+     *
      * @param compacted whether compaction may have removed records from the topic
      * @param configs the values set for this topic
      * @param partitions the partitions, ordered by number
@@ -76,7 +78,9 @@ public record Manifest(
     }
 
     /**
-     * @param first the first offset kept
+     * A partition in the backup.
+     *
+     * @param first the log start offset
      * @param end the offset after the last record
      * @param files the record files, in the order of their offsets
      */
@@ -93,12 +97,16 @@ public record Manifest(
         }
     }
 
-    /** @param metadata the metadata that was committed with the offset */
+    /**
+     * A committed offset of a consumer group.
+     *
+     * @param metadata the metadata that was committed with the offset
+     */
     public record GroupOffset(String topic, int partition, long offset, String metadata) {}
 
     /**
-     * A copy with only these topics, the offsets committed in them, and the settings of the groups that have such
-     * offsets.
+     * Returns a manifest that is restricted to the given topics. It keeps their committed offsets, and the settings of
+     * the groups that own those offsets.
      */
     Manifest only(Set<String> names) {
         List<Group> selectedGroups = groups.stream()

@@ -24,7 +24,11 @@ import org.jspecify.annotations.Nullable;
 final class PartitionCopy {
     /** Finds files of an earlier backup that need not be copied again. */
     interface Linker {
-        /** @param first the first offset that is still retained */
+        /**
+         * Links the reusable files and returns them.
+         *
+         * @param first the partition's current log start offset
+         */
         List<RecordFile> from(long first) throws IOException;
     }
 
@@ -35,7 +39,7 @@ final class PartitionCopy {
 
     private static final long MAX_FILE_BYTES = 1 << 30;
 
-    /** Each empty read takes half a second, so the warning comes after five seconds. */
+    /** The number of consecutive empty reads after which a warning is printed. Each such read takes half a second. */
     private static final int EMPTY_READS_BEFORE_WARNING = 10;
 
     /**
@@ -56,7 +60,7 @@ final class PartitionCopy {
     private long next;
     private long records;
 
-    /** @param name the partition as shown in messages */
+    /** @param name the partition name to use in messages */
     PartitionCopy(
             Copies copies, PartitionId id, String name, Path folder, Backup.Listener listener, Progress progress) {
         this.copies = copies;
@@ -92,8 +96,10 @@ final class PartitionCopy {
     }
 
     /**
-     * @return whether compaction may have removed an unread record in favour of a newer record beyond {@code end}. That
-     *     is possible only if the copy took several reads and found a gap in the offsets
+     * Copies the records up to {@code end}.
+     *
+     * @return whether compaction may have replaced an unread record with a newer one beyond {@code end}. This is
+     *     possible only if the copy took several reads and found a gap in the offsets
      */
     private boolean copyTo(long end) throws Exception {
         long missingBefore = next - records;

@@ -35,10 +35,12 @@ final class PartitionRestore {
     private int requestBytes;
     private int sequence;
     private boolean stopped;
-    /** The offset after the last batch that was sent or is in the request. */
+    /** The offset after the last batch that was sent or added to the pending request. */
     private long next;
 
     /**
+     * Prepares the restore of one partition.
+     *
      * @param producerId a producer id that was never used for this partition
      * @param onWritten called with the number of bytes of each append
      */
@@ -52,10 +54,10 @@ final class PartitionRestore {
     }
 
     /**
-     * Restores the partition. If an interrupted restore has written to it, continues at its end offset.
+     * Restores the partition. If an earlier restore was interrupted, this one resumes at the partition's end offset.
      *
-     * @param shouldSkip decides whether an invalid batch is skipped, which leaves its offsets empty. If not, the
-     *     partition ends before the batch, so that a later restore can still skip it
+     * @param shouldSkip decides whether to skip an invalid batch, which leaves a gap in the offsets. If it returns
+     *     false, the restore stops before that batch and can be resumed later
      */
     void run(Partition source, Path folder, Predicate<String> shouldSkip) throws Exception {
         next = Workers.await(client.admin().copies().endOffset(id));

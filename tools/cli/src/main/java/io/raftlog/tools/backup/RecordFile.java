@@ -22,15 +22,15 @@ import java.util.zip.CheckedInputStream;
  * <p>Immutable.
  *
  * @param first the base offset of the first batch, which is also the name of the file
- * @param end offset after the last batch
+ * @param end the offset after the last batch
  * @param newest the largest timestamp in the file
  * @param crc32c the checksum of the whole file
  */
 public record RecordFile(long first, long end, long records, long bytes, long newest, long crc32c) {
-    /** The base offset and the length field, which the length of a batch does not include. */
+    /** The size of a batch's base offset and length fields, which the length does not include. */
     private static final int LOG_OVERHEAD = Long.BYTES + Integer.BYTES;
 
-    /** Takes the batches of a file one by one. */
+    /** Receives the batches of a file in order. */
     interface Sink {
         void accept(RecordBatch batch) throws Exception;
     }
@@ -43,7 +43,7 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
         return nameOf(first);
     }
 
-    /** Passes on each batch after checking it. Fails at the end if the file's checksum is wrong. */
+    /** Validates each batch and passes it to the sink. The checksum of the whole file is verified last. */
     void read(Path folder, Sink sink) throws Exception {
         Path file = folder.resolve(name());
         CRC32C crc = new CRC32C();
@@ -77,11 +77,14 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
         }
     }
 
-    /** Why a cluster would refuse this batch despite its correct checksum; empty if its records are valid. */
+    /**
+     * Validates the records of a batch whose checksum is correct. Returns why a cluster would refuse the batch, or
+     * empty if it is valid.
+     */
     Optional<String> invalid(Path folder, RecordBatch batch) {
         return RecordBatchValidator.validateCopy(batch.writtenBy(0, (short) 0, 0))
                 .refusal()
-                // A codec that cannot be loaded here says nothing about the batch.
+                // A codec that cannot be loaded in this process does not make the batch invalid.
                 .filter(refusal -> refusal.code() != ErrorCode.UNSUPPORTED_BATCH)
                 .map(refusal -> folder.resolve(name()) + ": the batch with offsets " + batch.baseOffset() + " to "
                         + batch.lastOffset() + " is invalid: " + refusal.message());

@@ -26,7 +26,11 @@ final class RecordFileWriter implements AutoCloseable {
     private long bytes;
     private long newest = RecordBatch.NO_TIMESTAMP;
 
-    /** @param first offset of the first batch that will be written */
+    /**
+     * Creates the file.
+     *
+     * @param first the base offset of the first batch that will be written
+     */
     RecordFileWriter(Path folder, long first) throws IOException {
         this.first = first;
         this.end = first;
@@ -49,7 +53,7 @@ final class RecordFileWriter implements AutoCloseable {
         newest = Math.max(newest, batch.maxTimestamp());
     }
 
-    /** Returns once everything is on disk. */
+    /** Flushes and syncs the file, and returns its description. */
     RecordFile finish() throws IOException {
         out.flush();
         file.getFD().sync();

@@ -11,7 +11,8 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 
 /**
- * Collects the parts of a backup that a cluster refuses, so that they do not stop the others and are reported together.
+ * Collects the errors for the parts of a backup that a cluster refuses. The restore continues with the other parts, and
+ * reports all errors at the end.
  *
  * <p>Thread-safe.
  */
@@ -27,13 +28,16 @@ final class Refusals {
     private final Set<String> hints = new LinkedHashSet<>();
     private long count;
 
-    /** The result of a step; empty if the cluster refused it. Other failures are thrown. */
+    /**
+     * Runs a step and returns its result. If the cluster refuses the step, records the error and returns empty. Other
+     * failures are thrown.
+     */
     <T> Optional<T> attempt(String part, Callable<T> step) throws Exception {
         try {
             return Optional.of(step.call());
         } catch (RefusedException e) {
             if (e.code().retriable()) {
-                throw e; // The cluster is not available, so each further step would wait as long.
+                throw e; // The cluster is unavailable, so every further step would time out too.
             }
             add(part + ": " + e.code().label() + " " + Names.escaped(e.reason()), Names.escaped(e.hint()));
             return Optional.empty();
@@ -48,7 +52,11 @@ final class Refusals {
         });
     }
 
-    /** @param description the result of {@link RecordFile#invalid} */
+    /**
+     * Records an invalid batch.
+     *
+     * @param description the result of {@link RecordFile#invalid}
+     */
     void addInvalidBatch(String description) {
         add(description, "restore --skip-invalid-batches leaves the offsets of invalid batches empty");
     }
@@ -60,12 +68,12 @@ final class Refusals {
         }
     }
 
-    /** Adds advice for a kind of refusal that occurred. */
+    /** Adds a hint to the final error report. */
     synchronized void advise(String hint) {
         hints.add(hint);
     }
 
-    /** Throws a failure that names the refused parts, and ends with this advice. */
+    /** Throws a failure that lists the refused parts, followed by the advice. Does nothing if no part was refused. */
     synchronized void throwIfAny(String message, String... advice) {
         if (count == 0) {
             return;

@@ -39,17 +39,19 @@ import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Restores a backup to a cluster that has none of its topics. Records get the offsets that they had, so committed offsets
- * stay right. A topic, partition or group that the cluster refuses does not stop the others.
+ * Restores a backup to a cluster that has none of its topics. Records keep their original offsets, so committed offsets
+ * remain valid. If the cluster refuses a topic, partition or group, the rest is still restored.
  *
  * <p>Confined to one thread.
  */
 public final class Restore {
     /**
+     * The options of a restore.
+     *
      * @param topics the names of the topics to restore; empty for all topics
      * @param replicas the replication factor; 0 for the original one, limited by the number of nodes
      * @param configs settings that override those in the backup, for every topic
-     * @param resume whether topics may exist, because an interrupted restore created them
+     * @param resume whether to resume an interrupted restore, in which case the topics may already exist
      * @param renames maps a topic's name in the backup to its name on the cluster
      * @param skipInvalidBatches whether an invalid batch is skipped, which leaves its offsets empty
      */
@@ -73,7 +75,7 @@ public final class Restore {
      */
     public record TopicPlan(Topic topic, String name, int replicas, Duration retention, long expiredBytes) {}
 
-    /** Limits an offset commit, which the coordinator writes as one batch. */
+    /** The maximum size of one offset commit. The coordinator writes each commit as a single batch. */
     private static final int MAX_COMMIT_BYTES = 256 << 10;
 
     /** The size of a stored offset without its strings, rounded up. */
@@ -85,7 +87,11 @@ public final class Restore {
     private final Options options;
     private final Refusals refusals = new Refusals();
 
-    /** @param folder a backup, or a folder of backups, of which the newest is used */
+    /**
+     * Reads the manifest of the backup to restore.
+     *
+     * @param folder a backup, or a folder of backups, of which the newest is used
+     */
     public Restore(RaftlogClient client, Path folder, Options options) throws IOException {
         this.client = client;
         this.backup = BackupFolder.find(folder);
@@ -300,8 +306,8 @@ public final class Restore {
     }
 
     /**
-     * Restores the settings of groups. A group that already has settings on the cluster keeps them, because they are
-     * newer, or were set in place of settings that the cluster refused.
+     * Restores the group configs. A group that already has configs on the cluster keeps them, because the user set them
+     * after the backup, possibly to replace configs that the cluster refused.
      */
     private void setGroupConfigs() throws Exception {
         Copies copies = client.admin().copies();

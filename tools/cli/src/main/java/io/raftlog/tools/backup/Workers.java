@@ -14,7 +14,10 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs the tasks of several partitions in parallel. */
 final class Workers {
-    /** More threads would compete with the cluster's clients for little gain. */
+    /**
+     * The number of partitions that are copied in parallel. More would compete with the cluster's clients for little
+     * gain.
+     */
     private static final int THREADS = 4;
 
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
@@ -39,7 +42,7 @@ final class Workers {
         }
     }
 
-    /** Waits for the result. Throws the cause of a failure. */
+    /** Waits for the result. If the task failed, rethrows its exception unwrapped. */
     static <T> T await(Future<T> future) throws Exception {
         try {
             return future.get();

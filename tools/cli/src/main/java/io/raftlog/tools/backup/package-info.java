@@ -1,4 +1,4 @@
-/** Backup of a cluster to files, and restore from them. */
+/** Backs up a cluster to files and restores it from them. */
 @NullMarked
 package io.raftlog.tools.backup;
 

@@ -6,14 +6,17 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys and values for a load, as windows into one block of random bytes: cheap to create, and incompressible. The same
- * seed gives the same data.
+ * Generates the keys and values of a benchmark. Values are slices of one block of random bytes, so they are cheap to
+ * create and incompressible. The same seed gives the same data.
  *
  * <p>Immutable.
  */
 final class BenchPayload {
     private static final int BLOCK_BYTES = 1024 * 1024;
-    /** Odd, so that the windows start at all positions before they repeat. */
+    /**
+     * The distance between the starts of consecutive values. It is odd, so every start position is used before one
+     * repeats.
+     */
     private static final int STEP_BYTES = 4099;
 
     private final byte[] block;
@@ -34,7 +37,7 @@ final class BenchPayload {
         return value;
     }
 
-    /** A value that starts with these two numbers. */
+    /** Returns a value whose first 16 bytes are {@code first} and {@code second}. */
     byte[] markedValue(long index, long first, long second) {
         byte[] value = value(index);
         ByteBuffer.wrap(value).putLong(first).putLong(second);

@@ -9,13 +9,15 @@ import io.raftlog.protocol.Refusal;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The topic of a measurement. It is created if it does not exist and a partition count is given. */
+/** Finds or creates the topic of a benchmark. */
 public final class BenchTopic {
     private BenchTopic() {}
 
     /**
-     * @param partitions used to create the topic; if empty, the topic must exist
-     * @param replicas used to create the topic
+     * Returns the topic, creating it if it does not exist.
+     *
+     * @param partitions the partition count for a new topic; if empty, the topic must exist
+     * @param replicas the replication factor for a new topic
      */
     public static Topic ensure(Admin admin, String name, OptionalInt partitions, int replicas) {
         Optional<Topic> found = admin.listTopics().join().stream()
@@ -42,7 +44,7 @@ public final class BenchTopic {
             throw new RefusedException(new Refusal(
                     ErrorCode.INVALID_PARTITION_COUNT,
                     "topic \"" + topic.name() + "\" has " + actual + " partitions, not " + expected.getAsInt(),
-                    "measure on another topic, or leave --partitions out"));
+                    "use another topic, or omit --partitions"));
         }
     }
 }

@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What the nodes of a cluster used during a measurement, if they run on this machine.
+ * The resource usage of the nodes on this machine during a benchmark.
  *
  * <p>Immutable.
  *
- * @param writtenPerByte the write amplification: the bytes that all nodes together wrote per byte of the load
+ * @param writtenPerByte the write amplification: the bytes that all nodes wrote to disk per byte produced
  */
 public record ClusterUsage(double cpuSeconds, long writtenBytes, double writtenPerByte, List<Node> nodes) {
     public ClusterUsage {
@@ -25,7 +25,7 @@ public record ClusterUsage(double cpuSeconds, long writtenBytes, double writtenP
     /** The usage of one node. */
     public record Node(int id, long pid, double cpuSeconds, long writtenBytes, long residentBytes) {}
 
-    /** The state before a measurement. */
+    /** A snapshot of the nodes' resource usage before a benchmark. */
     public static final class Before {
         private final Map<Integer, Long> pids = new TreeMap<>();
         private final Map<Integer, ProcessUsage> usages = new TreeMap<>();

@@ -24,10 +24,10 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes at a steady rate and reads at the same time. Measures the time from when a record is due until a consumer has
- * it.
+ * Produces at a fixed rate while consuming, and measures the latency from a record's scheduled send time until the
+ * consumer receives it.
  *
- * <p>Confined to one thread; uses one more for writing.
+ * <p>Confined to one thread. The producer runs on an additional thread.
  */
 public final class EndToEndBench {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
@@ -45,8 +45,10 @@ public final class EndToEndBench {
     }
 
     /**
-     * @param latencyMs the time from when a record is due until a consumer has it; {@code latencies} is the full
-     *     distribution
+     * The result of the benchmark.
+     *
+     * @param latencyMs the latency from a record's scheduled send time until the consumer receives it
+     * @param latencies the full latency distribution
      */
     public record Result(
             long records,
@@ -66,7 +68,7 @@ public final class EndToEndBench {
             consumer.assign(partitions);
             consumer.seekToEnd(partitions);
             partitions.forEach(consumer::position);
-            // Distinguishes the records of this run from those of other writers.
+            // The run id distinguishes the records of this run from those of other producers.
             long runId = System.nanoTime() ^ load.seed();
             long startNanos = System.nanoTime();
             Future<?> writing = writer.submit(() -> write(producer, runId, startNanos));
@@ -88,8 +90,8 @@ public final class EndToEndBench {
         Pacer pacer = Pacer.ofRate(load.rate(), startNanos);
         for (long i = 0; i < load.warmUp() + load.records(); i++) {
             long due = pacer.awaitTurn(i);
-            // This process takes both the due time and the time of arrival, so System.nanoTime() can measure the
-            // latency.
+            // The send time and the arrival time are both taken in this process, so their nanoTime values are
+            // comparable.
             producer.send(ProducerRecord.of(load.topic(), payload.key(i), payload.markedValue(i, runId, due)))
                     .whenComplete((metadata, failure) -> firstFailure.compareAndSet(null, failure));
         }

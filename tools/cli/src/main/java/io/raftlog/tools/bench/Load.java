@@ -4,16 +4,16 @@ import io.raftlog.record.CompressionCodec;
 import java.time.Duration;
 
 /**
- * What a measurement writes. Contains every parameter that changes the result, and is printed with it.
+ * The workload of a benchmark. It contains every parameter that affects the result, and is printed with the result.
  *
  * <p>Immutable.
  *
- * @param records the number of measured records, without the warm-up
+ * @param records the number of measured records, excluding the warm-up
  * @param size the size of each value in bytes; values are incompressible
- * @param rate records per second over all producers, kept even if acknowledgements are late; 0: as fast as they are
- *     accepted
- * @param keys the number of different keys; 0: none
- * @param warmUp the number of records written before measuring
+ * @param rate the target rate of all producers in records per second, which is maintained even if acknowledgements are
+ *     late; 0 for unlimited
+ * @param keys the number of distinct keys; 0 for records without keys
+ * @param warmUp the number of records to write before measuring
  */
 public record Load(
         String topic,

@@ -3,21 +3,22 @@ package io.raftlog.tools.bench;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Decides when each record of a load is due. With a rate, the schedule does not depend on the responses: latency counted
- * from it includes the time that a record waited to be sent. This avoids coordinated omission.
+ * Schedules the send time of each record in a benchmark. With a fixed rate the schedule is independent of the
+ * responses, so measuring latency from the scheduled time avoids coordinated omission.
  */
 public interface Pacer {
     /** Waits until record {@code index} is due, and returns that time in nanoseconds. */
     long awaitTurn(long index);
 
-    /** No schedule: a record is due immediately. */
+    /** Returns a pacer without a rate limit, for which every record is due immediately. */
     static Pacer unlimited() {
         return index -> System.nanoTime();
     }
 
     /**
-     * A fixed rate from {@code startNanos} on. Above 10,000 per second, records are sent in small groups, up to half a
-     * millisecond late: waking up for each one would take a tenth of a core from the nodes that are measured.
+     * Returns a pacer with a fixed rate, starting at {@code startNanos}. Above 10,000 records per second, records are
+     * sent in small bursts and up to 0.5 ms late. Waking up for every record would take a tenth of a core away from the
+     * nodes under test.
      */
     static Pacer ofRate(double perSecond, long startNanos) {
         double intervalNanos = 1e9 / perSecond;

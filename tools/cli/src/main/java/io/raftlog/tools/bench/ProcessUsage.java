@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a process on this machine has used since its start, from {@code /proc}.
+ * The resource usage of a local process since it started, read from {@code /proc}.
  *
  * <p>Immutable.
  *
@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param residentBytes the current resident set size
  */
 public record ProcessUsage(double cpuSeconds, long writtenBytes, long residentBytes) {
-    /** The unit of times in {@code /proc}, the same on every Linux. */
+    /** The clock ticks per second (USER_HZ) in which {@code /proc} reports CPU times. */
     private static final double TICKS_PER_SECOND = 100;
 
     private static final int USER_TIME = 14;

@@ -18,9 +18,9 @@ import org.HdrHistogram.SynchronizedHistogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a load and measures the time from when a record is due to its acknowledgement.
+ * Produces a workload, and measures the latency from a record's scheduled send time until its acknowledgement.
  *
- * <p>Confined to one thread; uses one more for each producer.
+ * <p>Confined to one thread. Each producer runs on an additional thread.
  */
 public final class ProduceBench {
     private final RaftlogClient client;
@@ -69,7 +69,7 @@ public final class ProduceBench {
         return ProcessUsage.of(ProcessHandle.current().pid()).orElse(new ProcessUsage(0, 0, 0));
     }
 
-    /** Writes a number of records once. */
+    /** One phase of the benchmark: the warm-up or the measurement. */
     private final class Run {
         private final List<Producer<byte[], byte[]>> producers;
         private final Load part;
@@ -101,7 +101,9 @@ public final class ProduceBench {
             }
         }
 
-        /** Each of the n senders takes every n-th record, so that together they keep the rate. */
+        /**
+         * Sends one sender's share of the records. With n senders, each sends every n-th record of the common schedule.
+         */
         private void send(int sender, LongConsumer progress) {
             Producer<byte[], byte[]> producer = producers.get(sender);
             int senders = producers.size();

@@ -29,11 +29,11 @@ public final class Main {
     /** Runs one command and exits with its code. */
     public static void main(String[] arguments) {
         if (List.of(arguments).contains("-v") || List.of(arguments).contains("-vv")) {
-            // Must be set before the first logger is created.
+            // The log level must be set before the first logger is created.
             System.setProperty("raftlog.log.level", List.of(arguments).contains("-vv") ? "DEBUG" : "INFO");
         }
         int exitCode = run(Stdio.ofProcess(), arguments);
-        // Exits instead of returning: a library's thread must not keep a finished command alive.
+        // Exit explicitly, so that a library's non-daemon thread cannot keep the JVM alive.
         System.exit(exitCode);
     }
 
@@ -45,7 +45,7 @@ public final class Main {
             StringWriter help = new StringWriter();
             int exitCode = commandLine(root).setOut(new PrintWriter(help)).execute(arguments);
             stdio.out().write(help.toString().getBytes(StandardCharsets.UTF_8));
-            // A command that failed may have buffered output, too.
+            // Flush even after a failure, because the command may have buffered some output.
             stdio.out().flush();
             return exitCode;
         } catch (CommandFailure failure) {
@@ -74,7 +74,7 @@ public final class Main {
                 });
     }
 
-    /** The whole command tree, also for completion and documentation. */
+    /** Builds the command tree. It is also used to generate shell completion and documentation. */
     static CommandLine commandLine(Stdio stdio) {
         return commandLine(new RaftlogCommand(stdio));
     }
@@ -85,7 +85,7 @@ public final class Main {
         // Subcommands are added first, because picocli applies a setting only to the subcommands that exist already.
         RaftlogCommand.subcommands().forEach(line::addSubcommand);
         line.setCaseInsensitiveEnumValuesAllowed(true)
-                // An id, a key or a position may begin with @.
+                // Disable picocli's @file expansion, because an id, a key or a position may begin with @.
                 .setExpandAtFiles(false)
                 .setUsageHelpAutoWidth(true)
                 .setUsageHelpLongOptionsMaxWidth(32)
@@ -126,7 +126,10 @@ public final class Main {
         return ExitCode.USAGE.number();
     }
 
-    /** {@code raftlog} or {@code raftlog topic} without a verb shows the help instead of an error. */
+    /**
+     * Returns whether a command group such as {@code raftlog topic} was run without a subcommand. In that case the help
+     * is shown instead of an error.
+     */
     private static boolean isMissingSubcommand(ParameterException failure) {
         return failure.getClass() == ParameterException.class
                 && !(failure.getCommandLine().getCommand() instanceof Subcommand);

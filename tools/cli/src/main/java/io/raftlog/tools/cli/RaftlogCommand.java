@@ -81,8 +81,8 @@ final class RaftlogCommand implements Subcommand.Root {
     }
 
     /**
-     * Loads the command of this name from {@code lib/verify}. Returns none in a node process, whose class path lacks
-     * that folder.
+     * Loads the named command from the jars in {@code lib/verify}. The result is empty in a node process, which does
+     * not have those jars on its class path.
      */
     private static List<Class<?>> provided(String name) {
         return ServiceLoader.load(Subcommand.class).stream()

@@ -1,4 +1,7 @@
-/** The {@code raftlog} command: one class per noun, with its verbs as nested classes or beside it. */
+/**
+ * The {@code raftlog} command. Each command group, such as {@code topic}, is a class whose subcommands are nested
+ * classes or classes in the same package.
+ */
 @NullMarked
 package io.raftlog.tools.cli;
 

@@ -27,7 +27,8 @@ public final class JsonField {
     }
 
     /**
-     * The field's text in UTF-8; a number or boolean as it is written. Empty if it is missing or null.
+     * Returns the field's value as UTF-8 text, or empty if the field is missing or null. Numbers and booleans are
+     * returned as they appear in the line.
      *
      * @throws IllegalArgumentException if the line is not a JSON object, or the field is an object or array
      */

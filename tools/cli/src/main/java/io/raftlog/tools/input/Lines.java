@@ -9,12 +9,16 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stream line by line, as bytes without the line feed. Gzip is decompressed. Holds one line at a time.
+ * Reads a stream line by line, as bytes without the line feed. Gzip input is decompressed, and only one line is held in
+ * memory.
  *
  * <p>Confined to one thread.
  */
 public final class Lines implements Closeable {
-    /** The limit is far above any record size limit. It keeps a file without line feeds from filling the memory. */
+    /**
+     * The maximum line length, which is far above any record size limit. It keeps a file without line feeds from
+     * exhausting the heap.
+     */
     static final int MAX_LINE_BYTES = 64 * 1024 * 1024;
 
     private static final int BUFFER_BYTES = 128 * 1024;
@@ -41,7 +45,7 @@ public final class Lines implements Closeable {
         }
     }
 
-    /** The next line; null at the end. A last line without a line feed counts. */
+    /** Returns the next line, or null at the end of the input. The last line does not need a line feed. */
     public byte @Nullable [] next() throws IOException {
         lineLength = 0;
         boolean any = false;

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests copying a partition that has five keys and is compacted after each write. A read returns one record. */
+/** Tests copying a partition that has five keys and is compacted after each write. Each read returns one record. */
 class PartitionCopyTest implements Backup.Listener {
     @TempDir
     private Path folder;
@@ -33,7 +33,7 @@ class PartitionCopyTest implements Backup.Listener {
     private long end;
 
     @Test
-    void aKeyThatIsWrittenAgainDuringTheCopyIsInIt() throws Exception {
+    void aKeyThatIsOverwrittenDuringTheCopyIsBackedUp() throws Exception {
         afterEachRead = () -> {
             if (keysRead.size() == 1) {
                 write(2);

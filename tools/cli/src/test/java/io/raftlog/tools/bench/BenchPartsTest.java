@@ -67,7 +67,7 @@ class BenchPartsTest {
     }
 
     @Test
-    void aProcessCanBeMeasuredAndAMissingOneCannot() {
+    void usageIsAvailableOnlyForAnExistingProcess() {
         assertThat(ProcessUsage.of(ProcessHandle.current().pid()))
                 .hasValueSatisfying(usage -> assertThat(usage.residentBytes()).isPositive());
         assertThat(ProcessUsage.of(Long.MAX_VALUE)).isEmpty();

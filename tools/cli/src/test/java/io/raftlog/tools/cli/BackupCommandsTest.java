@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Topics of a cluster of one node are backed up, deleted and restored. */
+/** Tests backing up, deleting and restoring topics on a single-node cluster. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class BackupCommandsTest {
     private static final int FIRST_PORT = 22_101;

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands on a cluster of one node, from arguments to output, exit code and effects. */
+/** End-to-end tests of commands on a single-node cluster. They check output, exit codes and effects. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClusterCommandsTest {
     private static final int FIRST_PORT = 22_061;
@@ -82,7 +82,7 @@ class ClusterCommandsTest {
         assertThat(exit).isEqualTo(1);
         assertThat(input.stderr())
                 .contains("No space left on device")
-                .containsPattern("records were read and sent until");
+                .containsPattern("records were read and sent before the error");
     }
 
     @Slow("starts another JVM")
@@ -333,7 +333,7 @@ class ClusterCommandsTest {
                 .toArray(String[]::new);
     }
 
-    /** A member of a group that reads, commits nothing, and stays until it is closed. */
+    /** A group member that polls without committing until it is closed. */
     private static final class Member implements AutoCloseable {
         private final AtomicBoolean stopped = new AtomicBoolean();
         private final Thread thread;

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands, metrics, backups and the node's log handle every id, offset and timestamp that Kafka's clients can write. */
+/**
+ * Tests that commands, metrics, backups and the node's log handle any id, offset and timestamp that Kafka clients can
+ * write.
+ */
 @Slow("runs about a hundred commands")
 @Timeout(value = 3, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class KafkaClientsDataTest {
@@ -191,7 +194,7 @@ class KafkaClientsDataTest {
         List<Long> timestamps = List.of(-1L, 0L, Long.MAX_VALUE, -1L, 1L << 50, 1L);
         try (var producer = new KafkaProducer<>(settings(), new StringSerializer(), new StringSerializer())) {
             for (Long timestamp : timestamps) {
-                // The constructor refuses -1, which the clients of other languages write.
+                // Override timestamp(), because the constructor rejects -1, which clients in other languages can write.
                 var record = new ProducerRecord<>("events", text(), text()) {
                     @Override
                     public Long timestamp() {
@@ -307,7 +310,9 @@ class KafkaClientsDataTest {
         return runWithInput("", arguments);
     }
 
-    /** Runs a command that must succeed, and must print no control character unless it prints JSON. */
+    /**
+     * Runs a command and asserts that it succeeds. Also asserts that non-JSON output contains no control characters.
+     */
     private static String runWithInput(String input, String... arguments) {
         TestStdio stdio = stdio(input);
         assertThat(stdio.run(arguments)).as(stdio::stderr).isZero();

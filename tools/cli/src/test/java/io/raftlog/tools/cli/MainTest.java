@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Commands that need no cluster, from arguments to output and exit code. */
+/** Tests the output and exit codes of commands that need no cluster. */
 class MainTest {
     private final TestStdio run = TestStdio.create();
 
@@ -63,7 +63,7 @@ class MainTest {
     }
 
     @Test
-    void aNounAloneShowsItsVerbs() {
+    void aCommandGroupAloneListsItsSubcommands() {
         assertThat(run.run("topic")).isEqualTo(2);
 
         assertThat(run.stderr()).contains("Usage: raftlog topic").contains("describe");
@@ -159,7 +159,7 @@ class MainTest {
 
     @Test
     void aBrokenNodeConfigurationIsRefusedByItsKey() {
-        // Otherwise the command would redirect the logs of this JVM to files in the working directory.
+        // Without this property, the command would redirect this JVM's logs to files in the working directory.
         System.setProperty("logback.configurationFile", "logback.xml");
         try {
             assertThat(run.run("server", "start", "--set", "nodeid=1")).isEqualTo(1);

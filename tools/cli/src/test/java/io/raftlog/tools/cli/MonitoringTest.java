@@ -32,7 +32,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes under load, watched over HTTP and by a real Prometheus. The disk of node 3 counts as full. */
+/**
+ * Tests the HTTP endpoints and the Prometheus metrics of three nodes under load. Node 3 is configured to treat its disk
+ * as full.
+ */
 @Slow("starts three nodes, and waits until Prometheus has seen them change")
 class MonitoringTest {
     private static final int FIRST_PORT = 22_081;

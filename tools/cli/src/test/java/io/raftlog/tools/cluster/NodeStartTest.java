@@ -117,7 +117,10 @@ class NodeStartTest {
                 .isPresent();
     }
 
-    /** Both clusters first choose the same ports, while these are still free. */
+    /**
+     * Returns a task that starts a cluster. The first attempt uses the contested ports, so that two such tasks
+     * conflict.
+     */
     private Callable<LocalCluster> starting(String name, int retryPort) {
         var attempts = new AtomicInteger();
         return () -> AnyPorts.start(

@@ -26,7 +26,7 @@ class HostileLinesProperties {
     }
 
     @Property
-    void linesAreReadOrTheirStreamBreaks(@ForAll("gzipped") byte[] bytes) throws IOException {
+    void damagedGzipIsReadOrFailsWithAnIoException(@ForAll("gzipped") byte[] bytes) throws IOException {
         try (var lines = new Lines(new ByteArrayInputStream(bytes))) {
             while (lines.next() != null) {
                 assertThat(lines.number()).isPositive();

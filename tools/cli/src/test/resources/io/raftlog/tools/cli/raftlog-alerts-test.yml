@@ -1,4 +1,4 @@
-# When alerts fire, and when they must not: promtool test rules. The rules are those that raftlog generate prints.
+# Unit tests for the output of "raftlog generate alerts", to be run with "promtool test rules".
 rule_files: [rules.yml]
 evaluation_interval: 15s
 tests:
@@ -15,7 +15,7 @@ tests:
   - eval_time: 4m
     alertname: RaftlogNodeDown
     exp_alerts: [{exp_labels: {severity: critical, instance: n1, job: raftlog}, exp_annotations: {summary: "n1 is unreachable", run: "raftlog cluster health"}}]
-  # A failover that one scrape sees.
+  # A failover that is visible in only one scrape.
   - {eval_time: 2m30s, alertname: RaftlogPartitionsWithoutLeader}
   - {eval_time: 2m30s, alertname: RaftlogMetadataWithoutLeader}
   - eval_time: 8m

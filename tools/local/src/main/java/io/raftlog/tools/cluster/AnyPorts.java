@@ -10,7 +10,7 @@ import java.util.function.IntSupplier;
  */
 public final class AnyPorts {
     private static final int MAX_ATTEMPTS = 3;
-    /** The port range lies below the ephemeral ports, and above the ports that users usually choose. */
+    /** The lower bound of the port range, which lies above commonly used ports and below the ephemeral ports. */
     private static final int MIN_PORT = 24_000;
 
     private static final int MAX_PORT = 31_000;
@@ -19,13 +19,17 @@ public final class AnyPorts {
 
     /** Creates and starts a cluster. After a port conflict, the implementation must clean up what it created. */
     public interface Start<T> {
-        /** @param firstPort where the search for free ports begins */
+        /**
+         * Starts the cluster.
+         *
+         * @param firstPort the port at which the search for free ports begins
+         */
         T from(int firstPort) throws IOException;
     }
 
-    /** Returns what was started. Throws the first failure that is not a port conflict, or that of the last attempt. */
+    /** Starts a cluster, retrying after port conflicts. Any other failure is thrown immediately. */
     public static <T> T start(Start<T> start) throws IOException {
-        // Random, so that clusters started at the same time rarely try the same ports.
+        // Choose the first port at random, so that clusters that start concurrently rarely collide.
         return start(() -> ThreadLocalRandom.current().nextInt(MIN_PORT, MAX_PORT), start);
     }
 

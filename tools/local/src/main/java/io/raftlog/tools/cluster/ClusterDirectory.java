@@ -28,10 +28,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a local cluster. The state file also marks the directory as one of raftlog: without it, nothing is ever
- * deleted.
+ * The directory of a local cluster. The state file also marks the directory as belonging to raftlog: nothing is ever
+ * deleted from a directory that lacks it.
  *
- * <p>Thread-safe: it has no state but the path.
+ * <p>Thread-safe.
  */
 final class ClusterDirectory {
     private static final String STATE_FILE = "cluster.json";
@@ -169,7 +169,7 @@ final class ClusterDirectory {
             }
             return Optional.of(new Lock(channel));
         } catch (NoSuchFileException e) {
-            // Another process has deleted the directory. It must not be created again.
+            // Another process has deleted the cluster's directory. Do not recreate it.
             throw new LocalClusterException(ErrorCode.NOT_FOUND, "there is no local cluster in " + root);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot lock " + root, e);
@@ -201,7 +201,7 @@ final class ClusterDirectory {
         }
     }
 
-    /** Files that do not belong to a cluster. */
+    /** Returns the entries of the directory, except for the lock file. */
     List<Path> foreignEntries() {
         if (!Files.isDirectory(root)) {
             return List.of();
@@ -214,7 +214,7 @@ final class ClusterDirectory {
         }
     }
 
-    /** The lock. The system releases it if the process ends. */
+    /** The cluster's file lock. The operating system releases it if the process exits. */
     record Lock(FileChannel channel) implements AutoCloseable {
         @Override
         public void close() {

@@ -47,7 +47,7 @@ final class ClusterPlan {
         return FreePorts.find(firstPort + HTTP_PORT_OFFSET, count);
     }
 
-    /** The same nodes on other ports, all of them free. */
+    /** Returns the cluster's state with new, free ports for all nodes. */
     static ClusterState moved(ClusterState cluster, int firstPort) {
         int count = cluster.nodes().size();
         // Connections to a node's advertised Raft port are routed to that node, so no other node may use the port.
@@ -67,7 +67,7 @@ final class ClusterPlan {
         return moved;
     }
 
-    /** The next node to add. */
+    /** Chooses the id and the ports of the next node to add. */
     static ClusterState.Member nextMember(ClusterState cluster) {
         if (cluster.nodes().size() >= MAX_NODES) {
             throw new LocalClusterException(

@@ -27,7 +27,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
      * One node.
      *
      * @param process the last process that was started, which may have ended
-     * @param knownRaftPort the advertised Raft port, which is that of the first start
+     * @param knownRaftPort the advertised Raft port, which stays the same when the node is moved to other ports
      * @param joined whether the node was added after the cluster was created
      * @param config configuration keys of this node only; they override the cluster's
      * @param place the host address and network namespace of the node
@@ -46,7 +46,8 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
             NodePlace place,
             Optional<String> program) {
         Member {
-            // Validate, because the file may have been edited by hand, and commands bind its ports and signal its pids.
+            // The state file may have been edited by hand, so validate the ports and pids before commands bind or
+            // signal them.
             if (id < 1) {
                 throw new IllegalArgumentException("node " + id + ": node ids start at 1");
             }

@@ -14,7 +14,7 @@ final class FreePorts {
 
     private FreePorts() {}
 
-    /** {@code count} ports at or above {@code first}, in increasing order. They are free now, but not reserved. */
+    /** Returns {@code count} free ports at or above {@code first}, in increasing order. The ports are not reserved. */
     static List<Integer> find(int first, int count) {
         List<Integer> found = new ArrayList<>();
         for (int port = first; port <= MAX_PORT && found.size() < count; port++) {

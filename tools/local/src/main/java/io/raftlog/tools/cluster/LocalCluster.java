@@ -19,18 +19,23 @@ import java.util.stream.Collectors;
  * A cluster of node processes on this machine, on the loopback interface unless a node has a {@link NodePlace}. The
  * nodes outlive the process that started them, and any process can open the cluster by its directory.
  *
- * <p>Ports are chosen once and stored. Processes are stored with their start time, so that no other process is ever
- * signalled. Thread-safe; changes exclude each other, also between processes.
+ * <p>Ports are chosen once and stored. Processes are stored with their start time, so that a reused pid is never
+ * signalled.
+ *
+ * <p>Thread-safe. A file lock makes changes mutually exclusive, even across processes.
  */
 public final class LocalCluster implements AutoCloseable {
     public static final String HOST = "127.0.0.1";
 
-    /** How long a change in progress may take to fail after its nodes were killed. */
+    /**
+     * How long a shutdown waits for the lock. The lock holder should fail and release it soon after its nodes are
+     * killed.
+     */
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(10);
 
     private static final long POLL_INTERVAL_MS = 20;
     private static final NodeSignals SIGNALS = new NodeSignals(Duration.ofSeconds(30));
-    /** Added to the highest port in use, for the suggested {@code --first-port}. */
+    /** The offset from the highest conflicting port to the {@code --first-port} that the error message suggests. */
     private static final int SUGGESTED_PORT_OFFSET = 100;
 
     /**
@@ -78,7 +83,7 @@ public final class LocalCluster implements AutoCloseable {
     /**
      * The current state of a node.
      *
-     * @param pid empty if the node is not running
+     * @param pid the process id; empty if the node is not running
      * @param raftAddress the address for the other nodes
      * @param httpAddress the address for health checks and metrics
      * @param data the node's data directory
@@ -176,7 +181,7 @@ public final class LocalCluster implements AutoCloseable {
         return directory.state().nodes().stream().map(this::report).toList();
     }
 
-    /** The library that the node's process preloads at its next start, if it exists. */
+    /** Returns the files of the optional preload library, which the node's process loads at its next start. */
     public NodePreload preloadOf(int id) {
         return new NodePreload(directory.node(id));
     }
@@ -236,8 +241,9 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /**
-     * Starts every node that does not run, and waits until all are ready. If one does not become ready, those started
-     * here are stopped again, and the exception names the node and the reason, with the end of its log.
+     * Starts every node that does not run, and waits until all are ready. If a node does not become ready, the nodes
+     * that this call started are stopped again. The exception then names the node and the reason, and includes the end
+     * of the node's log.
      *
      * @param progress called for each node that becomes ready
      */
@@ -251,7 +257,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Like {@link #start(Duration, Consumer)}, with a timeout of one minute and no progress. */
+    /** Like {@link #start(Duration, Consumer)}, with a timeout of one minute and no progress callback. */
     public void start() {
         start(Duration.ofMinutes(1), ready -> {});
     }
@@ -284,22 +290,22 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** {@code kill -9}: the process has ended when this returns. Throws if it is not running. */
+    /** Kills a node with {@code SIGKILL} and waits for its process to exit. Throws if the node is not running. */
     public void kill(int id) {
         SIGNALS.kill(id, running(id));
     }
 
-    /** {@code kill -STOP}: the process keeps its connections, and does not respond once this returns. */
+    /** Suspends a node with {@code SIGSTOP}. The process keeps its connections open, but no longer responds. */
     public void pause(int id) {
         SIGNALS.pause(id, running(id));
     }
 
-    /** Ends {@link #pause}. */
+    /** Resumes a node that was {@linkplain #pause paused}. */
     public void resume(int id) {
         SIGNALS.resume(running(id));
     }
 
-    /** {@link #resume} for every running node; no effect on those that were not paused. */
+    /** Resumes all paused nodes. */
     public void resumeAll() {
         for (NodeReport node : nodes()) {
             if (node.state() != NodeState.STOPPED) {
@@ -316,8 +322,8 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /**
-     * Kills all nodes and makes all further changes through this object fail. A start in progress in any process fails
-     * too, and this method waits for it. The data remains.
+     * Kills all nodes but keeps their data. All further changes through this object fail. If any process is starting
+     * nodes of this cluster, that start fails, and this method waits for it to end.
      */
     public void end() {
         try (ClusterDirectory.Lock lock = lockForShutdown()) {
@@ -325,7 +331,10 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Like {@link #end}; then deletes the cluster's files, and nothing else. */
+    /**
+     * Kills all nodes as {@link #end} does, and then deletes the cluster's files. Other files in the directory are
+     * kept.
+     */
     public void destroy() {
         try (ClusterDirectory.Lock lock = lockForShutdown()) {
             killAll();
@@ -346,7 +355,9 @@ public final class LocalCluster implements AutoCloseable {
         return LogTail.of(node(id).logFile(), lines);
     }
 
-    /** Starts these nodes and waits until all are ready. If that fails, those started here are stopped again. */
+    /**
+     * Starts these nodes and waits until all are ready. On failure, the nodes that this call started are stopped again.
+     */
     private void startNodes(List<Integer> ids, Duration timeout, Consumer<NodeReady> progress) {
         requireFreePorts(ids.stream().map(directory::member).toList());
         List<ClusterState.Member> started = new ArrayList<>();
@@ -397,13 +408,13 @@ public final class LocalCluster implements AutoCloseable {
                     ErrorCode.ADDRESS_IN_USE,
                     "other processes have taken ports of the cluster: "
                             + taken.stream().map(String::valueOf).collect(Collectors.joining(", ")),
-                    "end them, or start the cluster on other ports, with its data:",
+                    "stop them, or restart the cluster on other ports, keeping its data:",
                     "  raftlog local stop",
                     "  raftlog local start --first-port " + (Collections.max(taken) + SUGGESTED_PORT_OFFSET));
         }
     }
 
-    /** The ports of these stopped nodes that other processes use. */
+    /** Returns the ports of the given stopped nodes that other processes are using. */
     private static List<Integer> portsInUse(List<ClusterState.Member> nodes) {
         return nodes.stream()
                 // No other process can take the ports of a node that has its own network namespace.
@@ -434,7 +445,7 @@ public final class LocalCluster implements AutoCloseable {
         if (state != NodeState.STOPPED) {
             return Optional.empty();
         }
-        // Only a note of the node's last process counts. Other notes explain why earlier processes stopped.
+        // Use only a halt note that the node's last process wrote. Older notes are about earlier runs.
         return HaltNotes.in(directory.data(node.id())).stream()
                 .filter(note ->
                         node.process().filter(last -> last.pid() == note.pid()).isPresent())
@@ -451,8 +462,8 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /**
-     * Acquires the lock. A process that holds it may be waiting for nodes to start. Killing them makes that process
-     * fail and release the lock.
+     * Acquires the lock for a shutdown. The lock holder may be waiting for nodes to start, so the nodes are killed
+     * first, which makes the holder fail and release the lock.
      */
     private ClusterDirectory.Lock lockForShutdown() {
         ended = true;

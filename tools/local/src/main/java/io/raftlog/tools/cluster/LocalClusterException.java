@@ -3,7 +3,7 @@ package io.raftlog.tools.cluster;
 import io.raftlog.protocol.ErrorCode;
 import java.util.List;
 
-/** An operation on a local cluster failed; the message says why, the advice what to do. */
+/** Thrown when an operation on a local cluster fails. It carries an error code and advice for the user. */
 public final class LocalClusterException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

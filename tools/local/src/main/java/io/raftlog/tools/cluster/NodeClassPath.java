@@ -9,11 +9,13 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The class path of a node process. In a distribution it is {@code lib/raftlog-cli-*.jar}, whose manifest names the
- * other jars in {@code lib}, and none of those in {@code lib/verify}.
+ * The class path of a node process. In a distribution it is {@code lib/raftlog-cli-*.jar}, whose manifest references
+ * the other jars in {@code lib} but not those in {@code lib/verify}.
  */
 public final class NodeClassPath {
-    /** The entry point of the {@code raftlog} command. Named as text, because its module depends on this one. */
+    /**
+     * The main class of the {@code raftlog} command. It is referenced by name, because its module depends on this one.
+     */
     public static final String MAIN_CLASS = "io.raftlog.tools.cli.Main";
 
     private static final String MAIN_JAR = "raftlog-cli-*.jar";
@@ -26,7 +28,7 @@ public final class NodeClassPath {
         if (!Files.isRegularFile(location)) {
             return System.getProperty("java.class.path");
         }
-        // Tests that Maven runs after packaging use the distribution, for its class archive.
+        // Tests that Maven runs after packaging use the distribution, because its CDS archive makes nodes start faster.
         String packaged = System.getProperty("raftlog.test.distribution", "");
         Path lib = packaged.isEmpty() ? location.resolveSibling("") : Path.of(packaged, "lib");
         return mainJar(lib).orElseGet(() -> System.getProperty("java.class.path"));
@@ -40,14 +42,15 @@ public final class NodeClassPath {
         return mainJar(distribution.resolve("lib"))
                 .orElseThrow(() -> new LocalClusterException(
                         ErrorCode.NOT_FOUND,
-                        distribution + " is no distribution of raftlog: it has no lib/" + MAIN_JAR,
+                        distribution + " is not a raftlog distribution: it has no lib/" + MAIN_JAR,
                         "name the directory that has bin, conf and lib"));
     }
 
     private static Optional<String> mainJar(Path lib) {
         try (DirectoryStream<Path> jars = Files.newDirectoryStream(lib, MAIN_JAR)) {
             for (Path jar : jars) {
-                // A class archive is valid only for the path that it was dumped with, which is the real one.
+                // Resolve symbolic links, because a CDS archive is valid only for the class path that it was dumped
+                // with.
                 return Optional.of(jar.toRealPath().toString());
             }
             return Optional.empty();

@@ -6,8 +6,7 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * A library that a node's process loads before the C library, if it exists beside the node's configuration. Tests use
- * it to change the node's clock.
+ * An optional {@code LD_PRELOAD} library in a node's directory. Tests use it to change the node's clock.
  *
  * <p>Immutable.
  *
@@ -19,12 +18,12 @@ public record NodePreload(Path folder) {
         return folder.resolve("clock.c");
     }
 
-    /** The library; loaded if it exists. */
+    /** The compiled library, which the node preloads if the file exists. */
     public Path library() {
         return folder.resolve("clock.so");
     }
 
-    /** The file that the library reads: nanoseconds to add, as eight bytes in native order. */
+    /** The file from which the library reads the clock offset: nanoseconds, as eight bytes in native byte order. */
     public Path clock() {
         return folder.resolve("clock.offset");
     }
@@ -36,7 +35,7 @@ public record NodePreload(Path folder) {
                 : Map.of();
     }
 
-    /** Deletes these files. A process that has loaded the library keeps it. */
+    /** Deletes the library and its files. A running process that has already loaded the library is not affected. */
     public void delete() throws IOException {
         Files.deleteIfExists(source());
         Files.deleteIfExists(library());

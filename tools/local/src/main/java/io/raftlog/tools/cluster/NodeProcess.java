@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 final class NodeProcess {
     private static final String JVM_OPTIONS = "local-jvm.options";
 
-    /** The class archive that the launcher dumps into a distribution. */
+    /** The CDS archive that the launcher script creates in a distribution. */
     private static final String CLASS_ARCHIVE = "server.jsa";
 
     /** From this version on, Java warns about native libraries without {@code --enable-native-access}. */
@@ -28,7 +28,7 @@ final class NodeProcess {
 
     private NodeProcess() {}
 
-    /** Rewrites all files in the node's directory except its data. */
+    /** Writes the node's configuration and JVM options. Its data is not touched. */
     static void configure(ClusterDirectory directory, ClusterState cluster, ClusterState.Member node) {
         Properties config = new Properties();
         config.setProperty("default.replication.factor", Integer.toString(replicationFactor(cluster)));
@@ -94,7 +94,7 @@ final class NodeProcess {
                 .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")))
                 .redirectOutput(stdout)
                 .redirectErrorStream(true);
-        // The node is configured only by its file.
+        // Remove RAFTLOG_* variables, which would override the node's configuration file.
         builder.environment().keySet().removeIf(name -> name.startsWith("RAFTLOG_"));
         builder.environment().putAll(new NodePreload(folder).environment());
         try {
@@ -118,7 +118,10 @@ final class NodeProcess {
                         .toList());
     }
 
-    /** Routes to nodes that have moved to other ports since the other nodes first saw them. */
+    /**
+     * Returns the {@code peer.routes} value that maps the advertised Raft address of each moved node to its current
+     * address.
+     */
     private static String routes(ClusterState cluster) {
         return cluster.nodes().stream()
                 .filter(node -> node.raftPort() != node.knownRaftPort())
@@ -126,7 +129,7 @@ final class NodeProcess {
                 .collect(Collectors.joining(","));
     }
 
-    /** Returns 3 if there are enough nodes, and otherwise 1. */
+    /** Returns the default replication factor: 3 if the cluster has at least three nodes, and otherwise 1. */
     private static int replicationFactor(ClusterState cluster) {
         return cluster.nodes().size() >= 3 ? 3 : 1;
     }
@@ -143,7 +146,7 @@ final class NodeProcess {
         Files.writeString(file, text.toString());
     }
 
-    /** The class archive that the launcher creates beside the built jars; it halves the CPU time of a start. */
+    /** Returns the distribution's CDS archive, if there is one. It halves the CPU time that a node needs to start. */
     private static Optional<Path> classArchive(String classPath) {
         if (classPath.contains(File.pathSeparator)) {
             return Optional.empty();

@@ -11,31 +11,31 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Stops, pauses and resumes node processes, and waits until that has happened.
+ * Stops, pauses and resumes node processes, and waits for each signal to take effect.
  *
  * @param stopTimeout how long a process may take to stop gracefully
  */
 record NodeSignals(Duration stopTimeout) {
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
-    /** A thread in uninterruptible I/O stops only when the I/O is done. */
+    /** How long to wait for a process to pause. A thread in uninterruptible I/O stops only when that I/O completes. */
     private static final Duration PAUSE_TIMEOUT = Duration.ofSeconds(10);
 
     private static final long POLL_INTERVAL_MS = 20;
 
-    /** {@code SIGKILL}: the process has ended when this returns. */
+    /** Sends {@code SIGKILL} and waits for the process to exit. Throws on timeout. */
     void kill(int nodeId, ProcessIdentity process) {
         if (!tryKill(process)) {
             throw failure(nodeId, process, "is still alive after SIGKILL");
         }
     }
 
-    /** Whether the process has ended after {@code SIGKILL}. */
+    /** Sends {@code SIGKILL} and returns whether the process exited within the timeout. */
     boolean tryKill(ProcessIdentity process) {
         send("KILL", process);
         return await(() -> !process.isAlive(), KILL_TIMEOUT);
     }
 
-    /** {@code SIGSTOP}: no thread of the process runs when this returns. */
+    /** Sends {@code SIGSTOP} and waits until all threads of the process have stopped. */
     void pause(int nodeId, ProcessIdentity process) {
         send("STOP", process);
         if (!await(process::isFullyPaused, PAUSE_TIMEOUT)) {
@@ -43,7 +43,7 @@ record NodeSignals(Duration stopTimeout) {
         }
     }
 
-    /** Ends {@link #pause}; no effect on a process that was not paused. */
+    /** Sends {@code SIGCONT}, which has no effect on a process that is not paused. */
     void resume(ProcessIdentity process) {
         send("CONT", process);
     }
@@ -54,7 +54,7 @@ record NodeSignals(Duration stopTimeout) {
                 .map(process -> process.filter(ProcessIdentity::isAlive))
                 .toList();
         running.forEach(process -> process.ifPresent(alive -> {
-            // A paused process would not see the signal before it is resumed.
+            // Resume the process first, because a paused process cannot handle SIGTERM.
             send("CONT", alive);
             send("TERM", alive);
         }));
@@ -71,7 +71,7 @@ record NodeSignals(Duration stopTimeout) {
         return StopOutcome.KILLED;
     }
 
-    /** Does nothing if the process has ended, even if its pid was reused. */
+    /** Sends a signal to the process. Does nothing if the process has exited, even if its pid has been reused. */
     private static void send(String signal, ProcessIdentity process) {
         if (!process.isAlive()) {
             return;

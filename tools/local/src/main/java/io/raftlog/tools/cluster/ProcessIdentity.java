@@ -19,7 +19,7 @@ public record ProcessIdentity(long pid, String startMark) {
     private static final int THREADS_FIELD = 20;
     private static final int START_TIME_FIELD = 22;
 
-    /** The process with this pid; empty if there is none, or only a zombie. */
+    /** Returns the identity of the process with this pid, or empty if there is no such process or it is a zombie. */
     public static Optional<ProcessIdentity> of(long pid) {
         if (Files.isDirectory(PROC.resolve("self"))) {
             return fromProc(pid);
@@ -30,7 +30,7 @@ public record ProcessIdentity(long pid, String startMark) {
                 .map(start -> new ProcessIdentity(pid, start.toString()));
     }
 
-    /** Whether this process still exists. A paused one does. */
+    /** Returns whether this process still exists. A paused process counts as alive. */
     public boolean isAlive() {
         return of(pid).filter(this::equals).isPresent();
     }
@@ -46,8 +46,8 @@ public record ProcessIdentity(long pid, String startMark) {
     }
 
     /**
-     * Whether all its threads are stopped. They stop one after the other, shortly after the signal was sent. True if
-     * there is no {@code /proc}.
+     * Returns whether all threads of the process are stopped, which happens shortly after {@code SIGSTOP} is sent.
+     * Always returns true on a system without {@code /proc}.
      */
     public boolean isFullyPaused() {
         if (!Files.isDirectory(PROC.resolve("self"))) {
@@ -82,7 +82,8 @@ public record ProcessIdentity(long pid, String startMark) {
      */
     static Optional<ProcessIdentity> parseStat(long pid, String stat, String bootId) {
         String[] fields = fieldsAfterName(stat);
-        // While other threads are still exiting, the main thread is a zombie already, but files and ports are in use.
+        // The main thread can be a zombie while other threads are still exiting. The process holds its files and ports
+        // until the last thread is gone.
         boolean lastThread = Integer.parseInt(fields[THREADS_FIELD - 3]) <= 1;
         boolean zombie = fields[0].equals("X") || (fields[0].equals("Z") && lastThread);
         // The array begins with the third field.

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Waits until nodes that were just started report that they are ready. If a process ends, or is not ready in time, the
- * exception contains its own message and the end of its log.
+ * exception contains the node's error message and the end of its log.
  *
  * <p>Confined to one thread.
  */
@@ -38,7 +38,11 @@ final class ReadinessWaiter {
         this.pending = new ArrayList<>(started);
     }
 
-    /** @throws LocalClusterException if one of the nodes does not become ready */
+    /**
+     * Waits until all nodes are ready.
+     *
+     * @throws LocalClusterException if one of the nodes does not become ready
+     */
     void await(Duration timeout, Consumer<LocalCluster.NodeReady> progress) {
         @Nullable RaftlogClient client = null;
         try {
@@ -81,7 +85,7 @@ final class ReadinessWaiter {
                     .withClusterId(clusterId)
                     .withRequestTimeout(REQUEST_TIMEOUT));
         } catch (RaftlogException e) {
-            // The node does not listen yet.
+            // No node is listening yet.
             return null;
         }
     }

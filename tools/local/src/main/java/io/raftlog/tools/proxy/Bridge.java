@@ -10,8 +10,8 @@ import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection through the proxy. It has the client's socket, and a socket to the target, which is opened once both
- * lanes are open.
+ * One connection through the proxy. It consists of the accepted client socket and a socket to the target. The target
+ * socket is opened only while neither direction is cut.
  *
  * <p>Confined to the event loop.
  */
@@ -30,7 +30,11 @@ final class Bridge {
     private boolean closed;
     private long wakeNanos = Long.MAX_VALUE;
 
-    /** @param forward the lane from the client to the target */
+    /**
+     * Creates the bridge for an accepted connection.
+     *
+     * @param forward the lane from the client to the target
+     */
     Bridge(ProxyLoop loop, Relay relay, SocketChannel accepted, SocketAddress target, Lane forward, Lane reverse)
             throws IOException {
         this.loop = loop;
@@ -45,7 +49,7 @@ final class Bridge {
     private final class Side {
         final SocketChannel channel;
         final SelectionKey key;
-        /** The socket has reached its end of stream. */
+        /** Whether the socket has reached the end of its input stream. */
         boolean ended;
 
         boolean dead;
@@ -56,7 +60,11 @@ final class Bridge {
             this.key = loop.register(channel, operations, ready -> Bridge.this.ready());
         }
 
-        /** @param reset whether to close with a TCP reset, as when a process dies, instead of a FIN */
+        /**
+         * Closes the socket.
+         *
+         * @param reset whether to close with a TCP reset, as when a process dies, instead of a FIN
+         */
         void close(boolean reset) {
             if (dead) {
                 return;
@@ -224,7 +232,9 @@ final class Bridge {
         return forward.lane().isOpen() && reverse.lane().isOpen();
     }
 
-    /** Closes one direction: its receiver reads an end of stream, and can still send. */
+    /**
+     * Half-closes the connection. The receiver of the given direction reads the end of the stream, but can still send.
+     */
     void halfClose(Lane direction) {
         Flow flow = direction == forward.lane() ? forward : reverse;
         flow.ended(End.FINISHED, System.nanoTime());

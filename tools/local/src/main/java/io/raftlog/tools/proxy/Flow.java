@@ -6,10 +6,10 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes in transit in one direction of a connection: chunks in order, each with the time at which it is due. Its
- * size is limited; when it is full the sender is no longer read, which gives backpressure.
+ * A bounded queue of the bytes in transit in one direction of a connection. Each chunk has a delivery time. While the
+ * queue is full, the proxy stops reading from the sender, which applies backpressure.
  *
- * <p>Time comes from the caller. Confined to the event loop.
+ * <p>Callers pass in the current time. Confined to the event loop.
  */
 final class Flow {
     static final int MAX_BYTES = 256 << 10;
@@ -45,7 +45,7 @@ final class Flow {
         return end == null && bytes < MAX_BYTES;
     }
 
-    /** Takes ownership of the buffer. */
+    /** Queues a chunk for delivery, and takes ownership of the buffer. */
     void enqueue(ByteBuffer chunk, long nowNanos) {
         if (end != null) {
             return;
@@ -58,7 +58,7 @@ final class Flow {
         chunks.add(new Chunk(chunk, lastDueNanos));
     }
 
-    /** The sender has ended; only the first call counts. */
+    /** Records that the sender has closed its side. Only the first call has an effect. */
     void ended(End how, long nowNanos) {
         if (end == null) {
             end = how;
@@ -66,7 +66,7 @@ final class Flow {
         }
     }
 
-    /** Drops the bytes in transit if the lane loses bytes. Called only once the target is connected. */
+    /** Discards the queued bytes if the lane is dropping traffic. Called only after the target is connected. */
     void applyCondition() {
         if (lane.condition().passage() == Passage.DROPPED && !chunks.isEmpty()) {
             chunks.clear();
@@ -75,19 +75,24 @@ final class Flow {
         }
     }
 
-    /** Whether the connection must break because bytes in the middle are missing. */
+    /**
+     * Returns whether the connection must be reset, because bytes were dropped and the lane has stopped dropping them.
+     */
     boolean mustReset() {
         return lostBytes && lane.condition().passage() != Passage.DROPPED;
     }
 
-    /** The bytes that may be delivered now; null if there are none. Report a write with {@link #delivered}. */
+    /**
+     * Returns the next bytes that are due for delivery, or null if there are none. The caller must report written bytes
+     * with {@link #delivered}.
+     */
     @Nullable
     ByteBuffer due(long nowNanos) {
         Chunk first = chunks.peek();
         return first != null && lane.isOpen() && first.dueNanos() - nowNanos <= 0 ? first.bytes() : null;
     }
 
-    /** This many bytes of {@link #due} were delivered. */
+    /** Records that {@code count} bytes of the buffer from {@link #due} were written. */
     void delivered(int count) {
         bytes -= count;
         Chunk first = chunks.peek();
@@ -97,8 +102,8 @@ final class Flow {
     }
 
     /**
-     * Returns how the sender ended, once all its bytes were delivered and the end itself is due. Returns null before
-     * that, and on all later calls.
+     * Returns how the sender closed its side, once all bytes are delivered and the close is due. The result is returned
+     * only once; all other calls return null.
      */
     @Nullable
     End takeEnd(long nowNanos) {
@@ -114,7 +119,7 @@ final class Flow {
         return endTaken;
     }
 
-    /** When to check again; {@link Long#MAX_VALUE} if only a new event can change anything. */
+    /** Returns the time at which the next delivery is due, or {@link Long#MAX_VALUE} if nothing is scheduled. */
     long nextDueNanos() {
         Chunk first = chunks.peek();
         if (!lane.isOpen()) {

@@ -4,7 +4,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The current condition of one direction, for all connections between the two nodes.
+ * One direction of the link between two nodes. Its condition applies to all connections between them.
  *
  * <p>Confined to the event loop, except for {@link #affectedBytes()}.
  */
@@ -29,7 +29,7 @@ final class Lane {
         return condition.passage() == Passage.OPEN;
     }
 
-    /** When bytes that arrive now are due. */
+    /** Returns the delivery time for bytes that are received at {@code nowNanos}. */
     long dueNanos(long nowNanos) {
         long jitter = condition.jitter().toNanos();
         return nowNanos + condition.delay().toNanos() + (jitter == 0 ? 0 : (long) (random.nextDouble() * jitter));

@@ -3,7 +3,7 @@ package io.raftlog.tools.proxy;
 import java.time.Duration;
 
 /**
- * What happens to bytes in one direction.
+ * The simulated network condition of one direction of a link.
  *
  * <p>Immutable.
  *

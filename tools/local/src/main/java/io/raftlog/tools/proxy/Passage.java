@@ -1,10 +1,13 @@
 package io.raftlog.tools.proxy;
 
-/** Whether bytes get through a lane. A cut lane does not close connections: the receiver just gets nothing. */
+/**
+ * Whether a lane delivers, holds or drops bytes. Cutting a lane does not close connections; the receiver just gets no
+ * data.
+ */
 public enum Passage {
     OPEN,
     /** Bytes are held and delivered late, as when TCP retransmits after a short outage. */
     HELD,
-    /** Bytes are lost. A connection that lost any breaks afterwards, because its stream has a gap. */
+    /** Bytes are dropped. A connection that lost bytes is reset when the fault ends, because its stream has a gap. */
     DROPPED
 }

@@ -19,11 +19,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The links between the nodes of a cluster, with a condition for each direction. Clients bypass these links and reach
- * every node, so a test can send requests to a leader that does not know that it is cut off.
+ * A proxied network between the nodes of a cluster, in which faults can be injected for each direction. Clients bypass
+ * these links and reach every node, so a test can send requests to a leader that does not know that it is cut off.
  *
  * <p>A relay accepts connections even while a lane is cut, but forwards nothing. In a real network partition the
- * connection would not be established, but the caller would wait just as long. Thread-safe.
+ * connection would not be established, but the caller sees a timeout in both cases.
+ *
+ * <p>Thread-safe.
  */
 public final class ProxiedNetwork implements AutoCloseable {
     private record Link(Direction direction, NodeAddress known, Relay relay) {}
@@ -66,10 +68,10 @@ public final class ProxiedNetwork implements AutoCloseable {
     }
 
     /**
-     * Opens a relay for each node, each other node, and each address of that other node.
+     * Opens one relay for each combination of source node, target node and target address.
      *
      * @param addresses all addresses of each node that others may dial
-     * @param host this machine's address for the nodes
+     * @param host this machine's address as the nodes see it
      * @param seed the seed for jitter
      */
     public static ProxiedNetwork between(Map<Integer, List<NodeAddress>> addresses, String host, long seed) {
@@ -109,7 +111,7 @@ public final class ProxiedNetwork implements AutoCloseable {
         return nodes;
     }
 
-    /** The routes with which a node uses this network. */
+    /** Returns the routes that send a node's peer connections through the relays. */
     public PeerRoutes routesOf(int node) {
         Map<NodeAddress, NodeAddress> detours = new HashMap<>();
         for (Link link : links) {
@@ -120,7 +122,10 @@ public final class ProxiedNetwork implements AutoCloseable {
         return new PeerRoutes(detours);
     }
 
-    /** Sets the condition for existing and new connections, before this returns. */
+    /**
+     * Sets the condition of the given directions for existing and new connections. It is in effect when this method
+     * returns.
+     */
     public void set(Collection<Direction> directions, LinkCondition condition) {
         loop.call(() -> {
             stopFlapping(directions);
@@ -137,7 +142,7 @@ public final class ProxiedNetwork implements AutoCloseable {
         heal(lanes.keySet());
     }
 
-    /** Alternates between two conditions, until {@link #set} or {@link #heal}. */
+    /** Alternates between the bad and the normal condition, until {@link #set} or {@link #heal} is called. */
     public void flap(Collection<Direction> directions, LinkCondition bad, Duration badFor, Duration goodFor) {
         loop.call(() -> {
             stopFlapping(directions);
@@ -147,12 +152,12 @@ public final class ProxiedNetwork implements AutoCloseable {
         });
     }
 
-    /** Breaks all connections along these directions. New ones are possible. */
+    /** Resets all existing connections that carry these directions. New connections are still accepted. */
     public void breakConnections(Collection<Direction> directions) {
         loop.call(() -> relaysAlong(directions).forEach(Relay::breakConnections));
     }
 
-    /** Closes this direction of every connection between the two nodes. */
+    /** Half-closes every connection between the two nodes, in the given direction. */
     public void halfClose(Direction direction) {
         loop.call(() -> relaysAlong(Set.of(direction)).forEach(relay -> relay.halfClose(lane(direction))));
     }
@@ -176,7 +181,10 @@ public final class ProxiedNetwork implements AutoCloseable {
         relaysAlong(directions).forEach(Relay::applyCondition);
     }
 
-    /** The relays whose connections carry bytes in one of these directions, whichever node dialed. */
+    /**
+     * Returns the relays that carry traffic in any of the given directions, regardless of which node opened the
+     * connection.
+     */
     private Stream<Relay> relaysAlong(Collection<Direction> directions) {
         return links.stream()
                 .filter(link -> directions.contains(link.direction())

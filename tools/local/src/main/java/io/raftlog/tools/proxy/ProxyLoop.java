@@ -109,7 +109,7 @@ final class ProxyLoop implements AutoCloseable {
         if (nanos <= 0) {
             selector.selectNow(ProxyLoop::dispatch);
         } else {
-            // Rounded up, so that the loop does not wake up just before the time.
+            // Round up, so that the loop does not wake up just before the timer is due.
             selector.select(ProxyLoop::dispatch, TimeUnit.NANOSECONDS.toMillis(nanos) + 1);
         }
     }
@@ -128,7 +128,7 @@ final class ProxyLoop implements AutoCloseable {
         }
     }
 
-    /** Stops the thread. Its sockets must be closed before. Thread-safe. */
+    /** Stops the event loop. All sockets must have been closed. Thread-safe. */
     @Override
     public void close() {
         closed = true;

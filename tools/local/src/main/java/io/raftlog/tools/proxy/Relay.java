@@ -17,10 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A port that one node dials instead of another node's, with all connections through it.
+ * A listening port that forwards connections from one node to one address of another node.
  *
- * <p>The relay refuses connections while the target does, so that a crash looks like a crash. While a lane is cut it
- * never refuses, because a network partition shows as silence.
+ * <p>The relay refuses connections while the target refuses them, so that a crashed node looks the same as without the
+ * proxy. While a lane is cut, the relay never refuses, because a network partition causes timeouts rather than
+ * refusals.
  *
  * <p>Confined to the event loop.
  */
@@ -38,7 +39,11 @@ final class Relay {
     private @Nullable ServerSocketChannel listener;
     private boolean closed;
 
-    /** @param host the address to listen at; the port is chosen by the system */
+    /**
+     * Opens the relay.
+     *
+     * @param host the address to listen at; the port is chosen by the system
+     */
     Relay(ProxyLoop loop, String host, NodeAddress target, Lane forward, Lane reverse) throws IOException {
         this.loop = loop;
         this.target = new InetSocketAddress(target.host(), target.port());
@@ -70,7 +75,8 @@ final class Relay {
 
     private void accept(ServerSocketChannel from) {
         try {
-            // The listener is closed in this loop if the target refuses.
+            // Check isOpen in each iteration, because bridge.ready() closes the listener if the target refuses the
+            // connection.
             for (SocketChannel client = from.accept(); client != null; client = from.isOpen() ? from.accept() : null) {
                 Bridge bridge = new Bridge(loop, this, client, target, forward, reverse);
                 bridges.add(bridge);
@@ -81,7 +87,10 @@ final class Relay {
         }
     }
 
-    /** The target ended a connection. Runs the callback once it is known whether the target still listens. */
+    /**
+     * Called when the target has closed a connection. Runs the callback after probing whether the target is still
+     * listening.
+     */
     void serverClosed(Runnable callback) {
         probe(listening -> {
             if (!listening && forward.isOpen() && reverse.isOpen()) {
@@ -104,7 +113,7 @@ final class Relay {
         }
     }
 
-    /** Listens again once the target does, or while a lane is cut. */
+    /** Reopens the listener if the target accepts connections again, or if a lane is cut. */
     private void checkTarget() {
         if (closed || listener != null) {
             return;

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster that is destroyed during another operation, as by Ctrl-C. */
+/** Tests destroying a cluster while another operation is in progress, as happens on Ctrl-C. */
 class DestroyedClusterTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -18,7 +18,7 @@ class DestroyedClusterTest {
     private Path temp;
 
     @Test
-    void aChangeInProgressLosesItsNodesAndIsWaitedFor() throws Exception {
+    void destroyKillsTheNodesOfAConcurrentChangeAndWaitsForIt() throws Exception {
         Path root = temp.resolve("local");
         LocalCluster cluster = create(root, 1);
         ClusterDirectory directory = new ClusterDirectory(root);

@@ -23,7 +23,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 
-/** Damaged state files of a local cluster. */
+/** Tests reading damaged state files of a local cluster. */
 class HostileStateFileProperties {
     private static final String VALID = """
             {"format": 1, "clusterId": "c", "config": {"a": "b"}, "nodes": [
@@ -49,7 +49,7 @@ class HostileStateFileProperties {
     }
 
     @Property
-    void aGarbledStateIsAStateOrRefused(@ForAll("states") byte[] bytes) throws IOException {
+    void aGarbledStateFileIsParsedOrRefused(@ForAll("states") byte[] bytes) throws IOException {
         try {
             read(bytes)
                     .ifPresent(state -> state.nodes().forEach(node -> {

@@ -135,7 +135,7 @@ class LocalClusterTest {
         String founders = NodeProcess.foundingNodes(before);
 
         cluster.reassignPortsIfInUse(21_300);
-        assertThat(directory.read()).as("none was taken").contains(before);
+        assertThat(directory.read()).as("no port was in use").contains(before);
 
         int port = cluster.addresses().get(1).port();
         try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getByName(LocalCluster.HOST))) {

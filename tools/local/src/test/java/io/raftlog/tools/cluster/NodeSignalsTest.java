@@ -87,7 +87,7 @@ class NodeSignalsTest {
         return ProcessIdentity.of(process.pid()).orElseThrow();
     }
 
-    /** Returns once the process ignores SIGTERM. */
+    /** Starts a process, and waits until it has begun to ignore SIGTERM. */
     private ProcessIdentity startIgnoringSigterm() throws IOException {
         ProcessIdentity process = start("sh", "-c", "trap '' TERM; echo ready; exec sleep 60");
         BufferedReader printed = started.get(started.size() - 1).inputReader();

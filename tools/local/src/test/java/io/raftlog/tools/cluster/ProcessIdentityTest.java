@@ -31,7 +31,7 @@ class ProcessIdentityTest {
     }
 
     @Test
-    void theNameOfAProgramMayHoldAnything() {
+    void aProgramNameMayContainAnyCharacter() {
         Optional<ProcessIdentity> parsed = ProcessIdentity.parseStat(7, "7 (a) b (c) S" + TAIL, "boot");
 
         assertThat(parsed).contains(new ProcessIdentity(7, "boot:98765"));

@@ -71,7 +71,9 @@ class FlowProperties {
         flow.applyCondition();
 
         assertThat(flow.mustReset()).isFalse();
-        assertThat(flow.takeEnd(20)).as("an end before the bytes").isNull();
+        assertThat(flow.takeEnd(20))
+                .as("the end of stream must not overtake the bytes")
+                .isNull();
         assertThat(take(20)).isEqualTo(1);
         assertThat(flow.takeEnd(20)).isEqualTo(Flow.End.FINISHED);
         assertThat(flow.isFinished()).isTrue();

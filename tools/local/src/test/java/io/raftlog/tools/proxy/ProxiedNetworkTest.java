@@ -21,12 +21,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 connects to node 2 through the proxy, with real sockets. */
+/** Tests connections from node 1 to node 2 through the proxy, with real sockets. */
 class ProxiedNetworkTest {
     private static final Direction FORWARD = new Direction(1, 2);
     private static final Direction REVERSE = new Direction(2, 1);
     private static final int TIMEOUT_MS = 10_000;
-    /** Bytes that were not held would arrive over loopback within this time. */
+    /** How long to wait before concluding that bytes are held. Loopback delivery is much faster than this. */
     private static final int SILENCE_MS = 100;
 
     private ServerSocket node2;
@@ -205,7 +205,8 @@ class ProxiedNetworkTest {
         try (Socket client = dial();
                 Socket server = accept()) {
             network.flap(Set.of(FORWARD), LinkCondition.HELD, Duration.ofMillis(20), Duration.ofMillis(20));
-            // A fixed number of round trips could all fall into one open phase.
+            // Loop until some bytes were held, because a fixed number of round trips could all fall into one open
+            // phase.
             long deadline = System.nanoTime() + Duration.ofMillis(TIMEOUT_MS).toNanos();
             for (int i = 0; i < 20 || (network.affectedBytes() == 0 && System.nanoTime() - deadline < 0); i++) {
                 send(client, i % 100);

@@ -30,7 +30,7 @@ import java.util.OptionalInt;
 final class Descriptions {
     private Descriptions() {}
 
-    /** On the wire, 0 means no node. */
+    /** Decodes an optional node id. The protocol uses 0 for none. */
     static OptionalInt nodeId(int id) {
         return id == 0 ? OptionalInt.empty() : OptionalInt.of(id);
     }

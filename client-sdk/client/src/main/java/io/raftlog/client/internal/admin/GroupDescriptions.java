@@ -98,7 +98,9 @@ final class GroupDescriptions {
                         Duration.ofMillis(progress.getInFlightMs())));
     }
 
-    /** Throws the error of any group entry. A node that is no longer the coordinator reports its error there. */
+    /**
+     * Throws if the entry of any group has an error. A node that is no longer the coordinator reports that per group.
+     */
     static GetGroupLagResponse checkGroupErrors(GetGroupLagResponse response) {
         response.getGroupsList().forEach(ClientWire::checkError);
         return response;

@@ -134,7 +134,7 @@ public final class RoutedAdmin implements Admin {
                 .thenCompose(topic -> trim(topic.partitionId(partition.partition()), beforeOffset)));
     }
 
-    /** Retries are safe, because the log start offset only grows. */
+    /** Trims the partition at its leader. Retries are safe, because the log start offset never decreases. */
     private CompletableFuture<Long> trim(PartitionId partition, long beforeOffset) {
         TrimPartitionRequest request = TrimPartitionRequest.newBuilder()
                 .setPartition(ClientWire.encode(partition))
@@ -190,7 +190,8 @@ public final class RoutedAdmin implements Admin {
                     .forEach(leader -> leaders.merge(
                             leader.partition(),
                             leader,
-                            // Two replicas may both report themselves as leader; the one with the higher term is right.
+                            // If two replicas both claim to be the leader, the one with the higher term is the current
+                            // leader.
                             (one, other) -> one.leaderEpoch() > other.leaderEpoch() ? one : other));
             return Descriptions.topic(topic, leaders, nodeStatuses);
         });
@@ -356,7 +357,8 @@ public final class RoutedAdmin implements Admin {
 
     @Override
     public CompletableFuture<Void> abortTransaction(String id) {
-        // Not retried after an unknown outcome, because the producer may have begun its next transaction.
+        // Aborts a transaction. The request is not retried after an unknown outcome, because a retry could abort the
+        // producer's next transaction.
         return forApplications(router.changeAtCoordinator(
                         TransactionsGrpc.getAbortTransactionMethod(),
                         AbortTransactionRequest.newBuilder()

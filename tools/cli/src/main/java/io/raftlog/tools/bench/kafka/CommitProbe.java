@@ -18,7 +18,9 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
  * @param topic any existing topic
  */
 record CommitProbe(String servers, String topic) {
-    /** Commits in a loop until stopped, at least once. */
+    /**
+     * Commits offsets in a loop until {@code stopped} is true, and returns the latencies. Measures at least one commit.
+     */
     Latency runUntil(BooleanSupplier stopped) {
         Histogram latencies = Latency.newHistogram();
         Map<String, Object> settings = Map.of(
@@ -33,7 +35,7 @@ record CommitProbe(String servers, String topic) {
         try (Consumer<byte[], byte[]> consumer =
                 new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.assign(List.of(partition));
-            consumer.commitSync(offset); // Not measured: it includes finding the coordinator.
+            consumer.commitSync(offset); // Not measured, because the first commit includes the coordinator lookup.
             do {
                 long startNanos = System.nanoTime();
                 consumer.commitSync(offset);

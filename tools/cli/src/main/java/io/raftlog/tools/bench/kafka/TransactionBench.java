@@ -33,14 +33,14 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * Measures transactions of Kafka's Java client: their latency from begin to the commit response, and their effect on
- * the offset commit latency of an unrelated consumer group. Each producer has one transaction in flight. Works with
- * any cluster that speaks Kafka's protocol.
+ * the offset commit latency of an unrelated consumer group. Each producer has one transaction in flight. Works with any
+ * cluster that speaks Kafka's protocol.
  *
- * <p>Confined to one thread; uses two more for each producer.
+ * <p>Confined to one thread; each producer uses two additional threads.
  */
 public final class TransactionBench {
     /**
-     * What is measured.
+     * The parameters of the benchmark.
      *
      * @param partitions the number of partitions of the topic
      * @param transactions the number of measured transactions, over all producers
@@ -58,6 +58,8 @@ public final class TransactionBench {
     }
 
     /**
+     * The result of the benchmark.
+     *
      * @param latencyMs the time from the beginning of a transaction to its commit response
      * @param commitsAloneMs the offset commit latency of an unrelated group while no transactions run
      * @param commitsBesideMs the offset commit latency of that group while the transactions run
@@ -80,7 +82,11 @@ public final class TransactionBench {
     private final Parameters parameters;
     private final byte[] value;
 
-    /** @param servers the bootstrap servers, as HOST:PORT separated by commas */
+    /**
+     * Creates the benchmark.
+     *
+     * @param servers the bootstrap servers, as HOST:PORT separated by commas
+     */
     public TransactionBench(String servers, Parameters parameters) {
         this.servers = servers;
         this.parameters = parameters;
@@ -89,10 +95,9 @@ public final class TransactionBench {
     }
 
     /**
-     * The number of a topic's partitions.
+     * Returns the partition count of a topic. A missing topic is created with up to 3 replicas.
      *
-     * @param createWith the partition count with which a missing topic is created, with up to 3 replicas; if empty,
-     *     the topic must exist
+     * @param createWith the partition count for a new topic; if empty, the topic must exist
      * @throws IOException if the topic does not exist, or the cluster does not respond
      */
     public static int partitions(String servers, String topic, OptionalInt createWith)
@@ -125,10 +130,10 @@ public final class TransactionBench {
     }
 
     /**
-     * Warms up, then measures. Ends with the first transaction that fails.
+     * Warms up, then measures. Stops at the first failed transaction.
      *
      * @param progress called from time to time with the number of committed transactions
-     * @throws ExecutionException a transaction failed
+     * @throws ExecutionException if a transaction failed
      */
     public Result run(LongConsumer progress) throws InterruptedException, ExecutionException {
         List<Producer<byte[], byte[]>> producers = new ArrayList<>();
@@ -141,7 +146,7 @@ public final class TransactionBench {
             }
             all(threads, producers, Producer::initTransactions);
             commit(threads, producers, parameters.warmUp(), synchronizedHistogram(), committed -> {});
-            commits.runUntil(after(BASELINE_DURATION)); // a warm-up
+            commits.runUntil(after(BASELINE_DURATION)); // Warm-up; the result is discarded.
             Latency baseline = commits.runUntil(after(BASELINE_DURATION));
             Future<Latency> underLoad = threads.submit(() -> commits.runUntil(stopped::get));
             Histogram latencies = synchronizedHistogram();
@@ -208,7 +213,7 @@ public final class TransactionBench {
                 try {
                     transaction(producer, number);
                 } catch (KafkaException e) {
-                    next.set(transactions); // The other producers end, too.
+                    next.set(transactions); // Makes the other producers stop too.
                     throw e;
                 }
                 latencies.recordValue(System.nanoTime() - transactionStart);

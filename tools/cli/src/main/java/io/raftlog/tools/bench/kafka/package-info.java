@@ -1,4 +1,4 @@
-/** Measurements with Kafka's client, of any cluster that speaks its protocol. */
+/** Benchmarks that use Kafka's Java client, and so work with any cluster that supports the Kafka protocol. */
 @NullMarked
 package io.raftlog.tools.bench.kafka;
 

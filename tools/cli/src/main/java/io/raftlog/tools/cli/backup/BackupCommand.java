@@ -23,11 +23,11 @@ import picocli.CommandLine.Option;
         description = "Copy topics and the offsets of consumer groups to files, while the cluster is in use.",
         footer = {
             "",
-            "Everything that was acknowledged before it began is in the backup. Each backup is a folder in DIR, and complete",
-            "without the others: delete old ones with rm -r. Records that the last one has are not read again, and take no",
-            "more space, because the files are hard links.",
+            "A backup contains every record that was acknowledged before it began. Each backup is a self-contained folder",
+            "in DIR, so old backups can be deleted with rm -r. Files that the previous backup already has are hard-linked,",
+            "so they are not read again and take no additional space.",
             "",
-            "Restore the newest one:  raftlog restore DIR"
+            "Restore the newest backup:  raftlog restore DIR"
         })
 public final class BackupCommand extends Subcommand {
     @ArgGroup(multiplicity = "1")
@@ -52,7 +52,7 @@ public final class BackupCommand extends Subcommand {
             names = {"-t", "--topic"},
             paramLabel = "TOPIC,..",
             split = ",",
-            description = "Only these topics, and the offsets in them. Default: all.")
+            description = "Only these topics and their committed offsets. Default: all.")
     List<String> topics = List.of();
 
     @Option(

@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * What a backup contains.
+ * The summary of a backup in the output of commands.
  *
  * @param folder the backup's folder
  * @param begun the start time; every record acknowledged before it is in the backup

@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
         description = "Restore a backup to a new cluster. Shows what would be restored; --apply does it.",
         footer = {
             "",
-            "Records get the offsets and timestamps that they had, and groups continue where they were. Start applications",
-            "when it is done. Records that are older than their topic's retention.ms are deleted again soon."
+            "Records keep their offsets and timestamps, and groups resume at their committed offsets. Start applications",
+            "only after the restore. Records older than their topic's retention.ms are deleted again soon."
         })
 public final class RestoreCommand extends ChangingSubcommand {
     /**
@@ -32,7 +32,11 @@ public final class RestoreCommand extends ChangingSubcommand {
      * @param applied whether the backup was restored, rather than only planned
      */
     record RestoreView(boolean applied, BackupView backup, List<Topic> topics) {
-        /** @param expiredBytes the size of the records that retention will delete */
+        /**
+         * A topic of the restore.
+         *
+         * @param expiredBytes the size of the records that retention will delete
+         */
         record Topic(String name, int partitions, int replicas, long records, long bytes, long expiredBytes) {
             static Topic of(TopicPlan planned) {
                 return new Topic(
@@ -68,14 +72,14 @@ public final class RestoreCommand extends ChangingSubcommand {
         }
     }
 
-    @Parameters(paramLabel = "DIR", description = "A backup, or the folder with several, of which the newest is used.")
+    @Parameters(paramLabel = "DIR", description = "A backup, or a folder of backups, of which the newest is used.")
     Path folder = Path.of("");
 
     @Option(
             names = {"-t", "--topic"},
             paramLabel = "TOPIC,..",
             split = ",",
-            description = "Only these topics, and the offsets in them. Default: all.")
+            description = "Only these topics and their committed offsets. Default: all.")
     List<String> topics = List.of();
 
     @Option(
@@ -87,23 +91,23 @@ public final class RestoreCommand extends ChangingSubcommand {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "KEY=VALUE",
-            description = "A configuration for each topic, instead of its own. May be repeated.")
+            description = "Override a configuration of all restored topics. May be repeated.")
     Map<String, String> configs = Map.of();
 
     @Option(
             names = "--rename",
             paramLabel = "OLD=NEW",
-            description = "Restore a topic, and the offsets in it, under another name. May be repeated.")
+            description = "Restore a topic and its committed offsets under another name. May be repeated.")
     Map<String, String> renames = Map.of();
 
     @Option(
             names = "--skip-invalid-batches",
-            description = "Leave the offsets of batches with unreadable records empty, and name each.")
+            description = "Skip and report batches with invalid records. Their offsets stay unused.")
     boolean skipInvalidBatches;
 
     @Option(
             names = "--continue",
-            description = "Complete an interrupted or partly refused restore: the topics may exist.")
+            description = "Resume an interrupted or partly refused restore. The topics may already exist.")
     boolean resume;
 
     @Option(names = "--apply", description = "Restore the backup.")

@@ -4,6 +4,6 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "bench",
-        description = "Measure the cluster. Every result comes with all its parameters.",
+        description = "Benchmark the cluster. Each result is printed with all its parameters.",
         subcommands = {BenchProduce.class, BenchConsume.class, BenchE2e.class, BenchTransactions.class})
 public final class BenchCommand {}

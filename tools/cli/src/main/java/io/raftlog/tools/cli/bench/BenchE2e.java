@@ -28,7 +28,7 @@ final class BenchE2e extends BenchSubcommand {
     protected ExitCode run() throws Exception {
         requireWritable(options.histogram);
         if (!spec.commandLine().getParseResult().hasMatchedOption("--records")) {
-            // This many records take half a minute at the default rate.
+            // At the default rate, this many records take 30 seconds.
             options.records = 30_000;
         }
         Topic target = ensureTopic(client());

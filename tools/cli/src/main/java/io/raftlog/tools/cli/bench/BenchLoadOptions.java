@@ -108,7 +108,7 @@ final class BenchLoadOptions {
         }
     }
 
-    /** The parameters in {@code -o json}; {@code rate} 0 is unlimited. */
+    /** The benchmark parameters in the JSON output. A {@code rate} of 0 means unlimited. */
     record Parameters(
             String topic,
             int partitions,

@@ -64,7 +64,7 @@ abstract class BenchSubcommand extends Subcommand {
         return topic == null ? OptionalInt.of(DEFAULT_PARTITIONS) : OptionalInt.empty();
     }
 
-    /** Prints the parameters first: on standard output as text, on standard error if the result is JSON. */
+    /** Prints the benchmark parameters. They go to standard output in text mode, and to standard error otherwise. */
     final void banner(List<String> parameters) {
         String line = String.join(" · ", parameters);
         if (output().format().isText()) {
@@ -89,7 +89,7 @@ abstract class BenchSubcommand extends Subcommand {
                 digits(ms.max()));
     }
 
-    /** The resources that the nodes used; empty if they run on other machines. */
+    /** Formats the resource usage of the nodes and the client. Returns no lines if the nodes run on other machines. */
     static List<String> usage(Optional<ClusterUsage> usage, double clientCpuSeconds) {
         List<String> lines = new ArrayList<>();
         usage.ifPresent(used -> {
@@ -107,7 +107,9 @@ abstract class BenchSubcommand extends Subcommand {
         return lines;
     }
 
-    /** Checks that the file can be written before anything is measured. */
+    /**
+     * Checks that the histogram file is writable, so that the command fails before the benchmark rather than after it.
+     */
     final void requireWritable(@Nullable Path histogram) {
         if (histogram != null) {
             try {

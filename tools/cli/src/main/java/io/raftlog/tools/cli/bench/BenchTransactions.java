@@ -18,8 +18,8 @@ import picocli.CommandLine.Option;
         description = {
             "Commit transactions with Kafka's Java client, and measure their throughput, their latency, and the"
                     + " offset commit latency of another group.",
-            "With -b, name the addresses for Kafka clients. They may be those of another cluster that speaks Kafka's"
-                    + " protocol, to compare it."
+            "-b takes Kafka listener addresses. For comparisons, it can name any cluster that supports the Kafka"
+                    + " protocol."
         })
 final class BenchTransactions extends BenchSubcommand {
     private static final long WARM_UP_DIVISOR = 10;
@@ -91,7 +91,7 @@ final class BenchTransactions extends BenchSubcommand {
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         } catch (IOException e) {
-            throw CommandFailure.failed(String.valueOf(e.getMessage()), "with -b, name addresses for Kafka clients");
+            throw CommandFailure.failed(String.valueOf(e.getMessage()), "-b must name Kafka listener addresses");
         }
     }
 }

@@ -51,7 +51,10 @@ public final class ClusterCommand {
             return health.healthy() ? ExitCode.OK : ExitCode.CHECK_FAILED;
         }
 
-        /** Returns the first healthy result, or the last one before the deadline. Throws if no node responded. */
+        /**
+         * Polls until the cluster is healthy or the deadline has passed, and returns the last result. Throws if the
+         * last attempt got no response.
+         */
         private HealthView awaitHealthy(long deadline) throws Exception {
             while (true) {
                 boolean last = System.nanoTime() >= deadline;

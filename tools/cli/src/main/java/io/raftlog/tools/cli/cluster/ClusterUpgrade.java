@@ -28,7 +28,12 @@ final class ClusterUpgrade extends ChangingSubcommand {
      * @param possible the highest level that every node supports; the current level if a node is unreachable
      */
     record UpgradeView(int level, int possible, List<Node> nodes) {
-        /** @param newestLevel the highest supported level; null, like the version, if the node is unreachable */
+        /**
+         * The version of one node.
+         *
+         * @param version the node's version; null if the node is unreachable
+         * @param newestLevel the highest level that the node supports; null if the node is unreachable
+         */
         record Node(
                 int id, @Nullable String version, @Nullable Integer newestLevel) {
             static Node of(ClusterDescription.Node node) {

@@ -12,15 +12,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster in {@code -o json}.
+ * The JSON representation of a cluster.
  *
  * @param metadataLeader the id of the node that leads the metadata group; null if there is no leader
  */
 public record ClusterView(String clusterId, @Nullable Integer metadataLeader, List<Node> nodes) {
 
     /**
+     * The status of one node.
+     *
      * @param state {@code ready}, {@code starting} or {@code unreachable}
-     * @param version the node's version; null, like the other nullable fields, if the node did not respond
+     * @param version the node's version; null if the node did not respond, as are all other nullable fields
      * @param maxHeapBytes the maximum heap size
      * @param reason why the node did not respond; empty if it did
      * @param notices problems that the node reports about itself
@@ -77,14 +79,23 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
         }
     }
 
-    /** @param over whether the problem is resolved */
+    /**
+     * A problem that a node reports about itself.
+     *
+     * @param over whether the problem is resolved
+     */
     record Notice(String code, String message, String hint, boolean over) {
         static Notice of(NodeNotice notice) {
             return new Notice(notice.code().label(), notice.message(), notice.hint(), notice.over());
         }
     }
 
-    /** @param quietMs the time since {@code node} last had a heartbeat of the suspected node */
+    /**
+     * A peer's suspicion that a node has failed.
+     *
+     * @param node the id of the suspecting peer
+     * @param quietMs the time since that peer last received a heartbeat from the suspected node
+     */
     record Suspicion(int node, long quietMs, String reason) {}
 
     public static ClusterView of(ClusterDescription cluster) {
@@ -105,7 +116,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
                 .toList();
     }
 
-    /** The table output. */
+    /** Returns the lines of the text output. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add(clusterId + "   " + Units.plural(nodes.size(), "node") + " · "

@@ -19,9 +19,9 @@ import java.util.stream.Collectors;
  * The result of {@code cluster health}.
  *
  * @param leaderless partitions without a leader that accepts records, as {@code topic/0}
- * @param underReplicated partitions with a replica on a node that does not serve it
+ * @param underReplicated partitions with a replica that is quarantined or whose node is not ready
  * @param reasons why the cluster is not healthy; empty if it is
- * @param notes problems in the past that operators should know about
+ * @param notes resolved problems that operators should know about
  * @param versions the reachable nodes by version; there is more than one version during an upgrade
  */
 public record HealthView(
@@ -109,7 +109,10 @@ public record HealthView(
         return reasons;
     }
 
-    /** Nodes that this client reaches but a peer does not, which points to the network between them. */
+    /**
+     * Describes the nodes that this client can reach but a peer cannot, which indicates a network problem between the
+     * nodes.
+     */
     private static List<String> suspicions(ClusterDescription cluster) {
         Set<Integer> ready = ready(cluster);
         return cluster.nodes().stream()
@@ -152,7 +155,7 @@ public record HealthView(
         return names.size() > MAX_LISTED ? shown + ", .." : shown;
     }
 
-    /** The table output. */
+    /** Returns the lines of the text output. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add((healthy ? "healthy" : "NOT healthy") + "   " + nodesReady + " of " + nodes + " nodes ready");

@@ -17,13 +17,13 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
-/** A command that moves replicas and can wait for the end of the moves. */
+/** A command that moves replicas and can wait for the moves to complete. */
 abstract class MovingSubcommand extends ChangingSubcommand {
     private static final long POLL_INTERVAL_MS = 200;
 
     @Option(
             names = {"-w", "--wait"},
-            description = "Wait for the end of the moves, at most for --wait-for.")
+            description = "Wait until the moves are complete, or --wait-for has elapsed.")
     boolean wait;
 
     @Option(
@@ -32,7 +32,7 @@ abstract class MovingSubcommand extends ChangingSubcommand {
             description = "How long to wait; the moves continue after that. Default: 1h.")
     Duration waitTimeout = Duration.ofHours(1);
 
-    /** With --wait, waits until nothing is left to move. */
+    /** Waits until all moves have completed, if {@code --wait} was given. */
     final void awaitMoves(Placement placement, String what, ToLongFunction<PlacementDescription> remainingIn)
             throws Exception {
         if (!wait) {

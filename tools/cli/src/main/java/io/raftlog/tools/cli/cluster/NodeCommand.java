@@ -149,7 +149,7 @@ public final class NodeCommand {
         /**
          * The command's output with {@code -o json}.
          *
-         * @param state {@code active}; with --dry-run the current state
+         * @param state {@code active}, or the node's current state in a dry run
          */
         private record UndrainedNode(int node, String state) {}
 
@@ -190,7 +190,7 @@ public final class NodeCommand {
         /**
          * The command's output with {@code -o json}.
          *
-         * @param settings keys and values for the new node; those in angle brackets are to be filled in
+         * @param settings the configuration of the new node, with placeholders in angle brackets
          */
         private record JoinView(int nodeId, List<String> settings) {}
 

@@ -92,7 +92,7 @@ public final class PartitionCommand {
         @Parameters(
                 paramLabel = "TOPIC/P",
                 converter = PartitionConverter.class,
-                description = "The partition, as orders/3.")
+                description = "The partition, such as orders/3.")
         TopicPartition partition;
 
         @Option(
@@ -100,7 +100,7 @@ public final class PartitionCommand {
                 paramLabel = "N,N,N",
                 split = ",",
                 required = true,
-                description = "The new nodes, as many as hold it now; the first is the preferred leader.")
+                description = "The target nodes, one for each replica; the first is the preferred leader.")
         List<Integer> nodes = List.of();
 
         @Option(names = "--dry-run", description = "Only check whether it could be moved.")
@@ -113,7 +113,7 @@ public final class PartitionCommand {
             printMoves(
                     moves,
                     "moving",
-                    partition + " is on these nodes, or moving to them, already",
+                    partition + " is already on these nodes, or moving to them",
                     dryRun,
                     "raftlog partition move " + partition + " --to " + nodes(nodes));
             if (!dryRun) {
@@ -134,7 +134,7 @@ public final class PartitionCommand {
         @Parameters(
                 paramLabel = "TOPIC/P",
                 converter = PartitionConverter.class,
-                description = "The partition, as orders/3.")
+                description = "The partition, such as orders/3.")
         TopicPartition partition;
 
         @Option(names = "--dry-run", description = "Only show which move would be cancelled.")
@@ -183,7 +183,7 @@ public final class PartitionCommand {
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException("\"" + text + "\" is not TOPIC/PARTITION: " + e.getMessage());
             }
-            throw new TypeConversionException("\"" + text + "\" is not TOPIC/PARTITION, as orders/3");
+            throw new TypeConversionException("\"" + text + "\" is not TOPIC/PARTITION, such as orders/3");
         }
     }
 }

@@ -2,7 +2,7 @@ package io.raftlog.tools.cli.command;
 
 import io.raftlog.tools.cli.output.Output;
 
-/** A command that changes or deletes something in a cluster. Its questions and its output name the cluster. */
+/** A command that modifies a cluster. Its confirmation prompts and its output include the cluster id. */
 public abstract class ChangingSubcommand extends Subcommand {
     @Override
     protected final Output output() {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** The options of every command. They may stand before or after its name. */
+/** The options that all commands accept, before or after the command name. */
 public final class GlobalOptions {
     @Option(
             names = {"-b", "--bootstrap-server"},
@@ -34,14 +34,14 @@ public final class GlobalOptions {
             description = "How long to wait for the cluster. Default: 30s.")
     public Duration timeout = Units.parseDuration("30s");
 
-    @Option(names = "--yes", scope = ScopeType.INHERIT, order = 903, description = "Do not ask before deleting.")
+    @Option(names = "--yes", scope = ScopeType.INHERIT, order = 903, description = "Skip confirmation prompts.")
     boolean yes;
 
     @Option(
             names = "--no-input",
             scope = ScopeType.INHERIT,
             order = 904,
-            description = "Never ask; fail if a confirmation is required.")
+            description = "Never prompt; fail if a confirmation is required.")
     boolean noInput;
 
     @Option(

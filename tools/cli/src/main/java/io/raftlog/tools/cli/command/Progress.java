@@ -20,7 +20,11 @@ public final class Progress implements AutoCloseable {
         this.bar = bar;
     }
 
-    /** @param total the amount of work in units; -1 if unknown */
+    /**
+     * Creates a progress bar.
+     *
+     * @param total the amount of work in units; -1 if unknown
+     */
     public static Progress of(Stdio stdio, String task, String unit, long total) {
         if (!stdio.hasErrorTerminal()) {
             return new Progress(null);

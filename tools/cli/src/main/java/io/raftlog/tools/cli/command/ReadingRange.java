@@ -14,7 +14,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The offsets to read of each partition: from (inclusive) to (exclusive), or without an end.
+ * The offset range to read in each partition. The start is inclusive, and the optional end is exclusive.
  *
  * <p>Confined to one thread.
  */
@@ -46,7 +46,7 @@ public final class ReadingRange {
         return offset < to.getOrDefault(partition, Long.MAX_VALUE);
     }
 
-    /** Whether every partition was read to its end. Finished partitions are paused. */
+    /** Pauses the partitions that have reached their end offset, and returns whether all of them have. */
     public boolean isDone(Consumer<?, ?> consumer) {
         to.forEach((partition, end) -> {
             if (!done.contains(partition) && consumer.position(partition) >= end) {

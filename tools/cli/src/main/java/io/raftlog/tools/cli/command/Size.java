@@ -1,12 +1,16 @@
 package io.raftlog.tools.cli.command;
 
 /**
- * A size option.
+ * The value of a size option, such as {@code 64KiB}.
  *
  * <p>Immutable.
  */
 public record Size(long bytes) {
-    /** @throws ArithmeticException if the size is 2 GiB or more */
+    /**
+     * Returns the size as an int.
+     *
+     * @throws ArithmeticException if the size is 2 GiB or more
+     */
     public int toInt() {
         return Math.toIntExact(bytes);
     }

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The environment of a command: its standard streams, which of them are terminals, and the variables.
+ * The process environment of a command: standard streams, environment variables and working directory.
  *
- * @param terminals those of {@code in}, {@code out} and {@code err} that are terminals
+ * @param terminals the names of the streams ({@code in}, {@code out}, {@code err}) that are attached to a terminal
  */
 public record Stdio(
         InputStream in,
@@ -23,7 +23,7 @@ public record Stdio(
         Map<String, String> environment,
         Path directory) {
 
-    /** The streams of this process. The launcher detects which are terminals. */
+    /** Returns the environment of this process. The launcher script reports which streams are terminals. */
     public static Stdio ofProcess() {
         return new Stdio(
                 System.in,
@@ -39,7 +39,7 @@ public record Stdio(
         return new Stdio(in, other, err, terminals, environment, directory);
     }
 
-    /** Whether the user can be asked a question. */
+    /** Returns whether the user can be prompted for input. */
     boolean isInteractive() {
         return terminals.contains("in") && terminals.contains("err");
     }

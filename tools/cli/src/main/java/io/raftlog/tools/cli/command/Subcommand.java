@@ -27,10 +27,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/**
- * The base of all commands: global options, output, connection to the cluster. A command returns an exit code or
- * throws.
- */
+/** The base class of all commands. It provides the global options, the output and the connection to the cluster. */
 public abstract class Subcommand implements Callable<Integer> {
     /** The root command. */
     public interface Root {
@@ -97,7 +94,10 @@ public abstract class Subcommand implements Callable<Integer> {
         }
     }
 
-    /** Sets the log level unless {@code -v} did. For commands that inject faults, where client warnings are expected. */
+    /**
+     * Sets the log level, unless the user gave {@code -v}. Commands that inject faults use this to hide expected client
+     * warnings.
+     */
     protected static void logOnly(String level) {
         // The property has an effect only if it is set before the first logger is created.
         if (System.getProperty(LOG_LEVEL) == null) {
@@ -105,7 +105,7 @@ public abstract class Subcommand implements Callable<Integer> {
         }
     }
 
-    /** Connects on the first call. The client is closed when the command ends. */
+    /** Returns the client, connecting on the first call. The client is closed when the command ends. */
     protected final RaftlogClient client() {
         if (client == null) {
             client = RaftlogClient.connect(clientConfig());
@@ -151,8 +151,8 @@ public abstract class Subcommand implements Callable<Integer> {
     }
 
     /**
-     * The local cluster of the working directory. Commands never fall back to a default address, because an unrelated
-     * cluster may be listening there.
+     * Returns the running local cluster of the working directory. Commands never fall back to a default address,
+     * because an unrelated cluster may be listening there.
      */
     private LocalCluster runningLocalCluster() {
         Path directory = defaultDataDirectory();
@@ -188,13 +188,16 @@ public abstract class Subcommand implements Callable<Integer> {
         }
     }
 
-    /** Asks the user to type {@code expected}. Refuses if the user cannot be asked. */
+    /**
+     * Prompts the user to confirm by typing {@code expected}, unless {@code --yes} was given. Throws if the input does
+     * not match or the session is not interactive.
+     */
     protected void confirm(String question, String expected) {
         if (global().yes) {
             return;
         }
         if (global().noInput || !stdio().isInteractive()) {
-            throw CommandFailure.usage(question + " That needs to be confirmed.", "add --yes if you mean it");
+            throw CommandFailure.usage(question + " That needs to be confirmed.", "add --yes to confirm");
         }
         stdio().err().print(Names.escaped(question + " Type " + expected + " to confirm: "));
         stdio().err().flush();

@@ -7,7 +7,7 @@ import io.raftlog.tools.cli.output.CommandFailure;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Looks up topics before records are written or read, so that a typo is reported with similar names. */
+/** Looks up topics for commands. The error for an unknown topic suggests similar names. */
 public final class Topics {
     private Topics() {}
 

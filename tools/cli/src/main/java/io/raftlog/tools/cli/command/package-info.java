@@ -1,4 +1,4 @@
-/** What all commands share: global options, standard streams, connection, confirmation. */
+/** The infrastructure that all commands share: global options, standard streams, connections and prompts. */
 @NullMarked
 package io.raftlog.tools.cli.command;
 

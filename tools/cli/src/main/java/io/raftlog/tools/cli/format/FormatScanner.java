@@ -8,11 +8,13 @@ import java.util.List;
 /** Splits a format into literal bytes and verbs with their modifiers. */
 final class FormatScanner {
     /**
+     * A literal or a verb of a format.
+     *
      * @param text the bytes of a literal
      * @param verb the character after {@code %}; 0 for a literal
      * @param modifier the text in braces, without them; may be empty
      */
-    @SuppressWarnings("ArrayRecordComponent") // Handed over once, never compared.
+    @SuppressWarnings("ArrayRecordComponent") // Tokens are never compared or modified.
     record Token(byte[] text, char verb, String modifier) {}
 
     private final String format;

@@ -6,18 +6,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses lines by a record format, as in {@code produce -f '%k %v\n'}. Supports {@code %k}, {@code %v} ({@code %s}),
- * {@code %p} and {@code %d}; each ends where the next text of the format begins.
+ * Parses input lines according to a format, as in {@code produce -f '%k %v\n'}. Supports {@code %k}, {@code %v}
+ * ({@code %s}), {@code %p} and {@code %d}; each field extends to the next literal of the format.
  *
  * <p>Immutable.
  */
 public final class LineFormat {
     /**
-     * The parts of a line; null for verbs that the format does not have.
+     * The fields of a parsed line. A field is null if the format has no verb for it.
      *
-     * @param headers the headers that this line gives for its own record
+     * @param headers the headers that the line specifies
      */
-    @SuppressWarnings("ArrayRecordComponent") // Handed over once, never compared.
+    @SuppressWarnings("ArrayRecordComponent") // Instances are never compared or modified.
     public record Parts(
             byte @Nullable [] key,
             byte @Nullable [] value,
@@ -38,7 +38,11 @@ public final class LineFormat {
         this.tokens = tokens;
     }
 
-    /** @throws IllegalArgumentException for a verb that cannot be parsed, or two verbs without text between them */
+    /**
+     * Parses a format.
+     *
+     * @throws IllegalArgumentException if a verb is not supported for input, or two verbs have no literal between them
+     */
     public static LineFormat parse(String format) {
         String line = format.endsWith("\\n") ? format.substring(0, format.length() - 2) : format;
         List<FormatScanner.Token> tokens = FormatScanner.scan(line);
@@ -61,7 +65,11 @@ public final class LineFormat {
         return new LineFormat(format, tokens);
     }
 
-    /** @throws IllegalArgumentException if the line does not match the format */
+    /**
+     * Parses a line.
+     *
+     * @throws IllegalArgumentException if the line does not match the format
+     */
     public Parts read(byte[] line) {
         byte @Nullable [] key = null;
         byte @Nullable [] value = null;

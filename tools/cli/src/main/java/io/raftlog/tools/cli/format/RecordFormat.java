@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread, because it counts records.
  */
 public final class RecordFormat {
-    /** One step of a format. */
+    /** A literal or a verb of the format, which writes its part of a record. */
     private interface Part {
         void write(RecordView record, long count, OutputStream out) throws IOException;
     }
@@ -39,7 +39,11 @@ public final class RecordFormat {
         this.parts = parts;
     }
 
-    /** @throws IllegalArgumentException if a part of the format is unknown; the message names the part */
+    /**
+     * Parses a format.
+     *
+     * @throws IllegalArgumentException if a part of the format is unknown; the message names the part
+     */
     public static RecordFormat parse(String format) {
         List<Part> parts = new ArrayList<>();
         for (FormatScanner.Token token : FormatScanner.scan(format)) {
@@ -130,7 +134,7 @@ public final class RecordFormat {
         };
     }
 
-    /** Within {@code %h{..}}, {@code %k} and {@code %v} are those of the header. */
+    /** Presents a header as a record, so that {@code %k} and {@code %v} inside {@code %h{..}} refer to the header. */
     private static RecordView asRecord(RecordView record, RecordView.HeaderView header) {
         return new RecordView(
                 record.topic(),

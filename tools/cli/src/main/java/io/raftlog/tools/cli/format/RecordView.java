@@ -4,11 +4,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumed record as formats see it: raw bytes.
+ * A consumed record with its key, value and headers as raw bytes, for formatting.
  *
  * @param timestamp milliseconds since 1970
  */
-@SuppressWarnings("ArrayRecordComponent") // Never compared; lives as long as one line of output.
+@SuppressWarnings("ArrayRecordComponent") // Instances are short-lived and never compared.
 public record RecordView(
         String topic,
         int partition,
@@ -19,6 +19,6 @@ public record RecordView(
         byte @Nullable [] value,
         List<HeaderView> headers) {
 
-    @SuppressWarnings("ArrayRecordComponent") // As above.
+    @SuppressWarnings("ArrayRecordComponent") // Instances are short-lived and never compared.
     public record HeaderView(String key, byte @Nullable [] value) {}
 }

@@ -1,4 +1,4 @@
-/** The small languages of the command line: record formats, positions, durations and sizes. No I/O. */
+/** Parsers for the record formats and log positions of the command line. They do no I/O. */
 @NullMarked
 package io.raftlog.tools.cli.format;
 

@@ -41,7 +41,7 @@ public final class GroupCommand {
             printList(
                     groups,
                     ListGroups::table,
-                    "no groups yet; be the first member of one:  raftlog consume TOPIC -g GROUP");
+                    "no groups yet; start a consumer in one:  raftlog consume TOPIC -g GROUP");
             return ExitCode.OK;
         }
 
@@ -56,7 +56,7 @@ public final class GroupCommand {
             name = "describe",
             description = "Show a group: which member reads which partition, how far it is behind, and why.")
     static final class Describe extends Subcommand {
-        @Parameters(paramLabel = "GROUP", description = "Its id.")
+        @Parameters(paramLabel = "GROUP", description = "The group id.")
         String group;
 
         @Override
@@ -71,7 +71,7 @@ public final class GroupCommand {
 
     @Command(name = "members", description = "Show a group's members, their hosts and their partitions.")
     static final class Members extends Subcommand {
-        @Parameters(paramLabel = "GROUP", description = "Its id.")
+        @Parameters(paramLabel = "GROUP", description = "The group id.")
         String group;
 
         @Override
@@ -111,13 +111,13 @@ public final class GroupCommand {
 
     @Command(name = "history", description = "Show a group's rebalances and their causes, newest first.")
     static final class History extends Subcommand {
-        @Parameters(paramLabel = "GROUP", description = "Its id.")
+        @Parameters(paramLabel = "GROUP", description = "The group id.")
         String group;
 
         @Option(
                 names = {"-n", "--num"},
                 paramLabel = "COUNT",
-                description = "The most rebalances to show. Default: all that are kept.")
+                description = "Maximum number of rebalances to show. Default: all that are retained.")
         int limit;
 
         @Override
@@ -147,10 +147,10 @@ public final class GroupCommand {
             name = "undo",
             description = "Restore the offsets from before the last reset. Shows the changes; --apply makes them.")
     static final class Undo extends ChangingSubcommand {
-        @Parameters(paramLabel = "GROUP", description = "Its id.")
+        @Parameters(paramLabel = "GROUP", description = "The group id.")
         String group;
 
-        @Option(names = "--apply", description = "Do it.")
+        @Option(names = "--apply", description = "Apply the changes.")
         boolean apply;
 
         @Override
@@ -171,7 +171,7 @@ public final class GroupCommand {
 
     @Command(name = "delete", description = "Delete a group without members, with its offsets and its history.")
     static final class Delete extends ChangingSubcommand {
-        @Parameters(paramLabel = "GROUP", description = "Its id.")
+        @Parameters(paramLabel = "GROUP", description = "The group id.")
         String group;
 
         @Option(names = "--dry-run", description = "Only check whether it could be deleted.")
@@ -182,7 +182,7 @@ public final class GroupCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            // An unknown group is reported before the user is asked to confirm.
+            // Report an unknown group before prompting for confirmation.
             GroupDescription found = Groups.await(this, group, admin().describeGroup(group));
             requireEmpty(found);
             if (!dryRun) {

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
             "Values that cannot be read are unknown (null in JSON), and so are sums that contain them."
         })
 final class GroupLagCommand extends Subcommand {
-    @Parameters(arity = "0..1", paramLabel = "GROUP", description = "Its id. Default: all groups, without partitions.")
+    @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group id. Default: a summary of all groups.")
     @Nullable
     String group;
 

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
             "raftlog group undo GROUP restores the offsets from before the last applied reset."
         })
 final class GroupResetOffsets extends ChangingSubcommand {
-    @Parameters(paramLabel = "GROUP", description = "Its id.")
+    @Parameters(paramLabel = "GROUP", description = "The group id.")
     String group;
 
     @ArgGroup(multiplicity = "1")
@@ -60,7 +60,7 @@ final class GroupResetOffsets extends ChangingSubcommand {
                     + " offsets for.")
     List<String> topics = List.of();
 
-    @Option(names = "--apply", description = "Do it.")
+    @Option(names = "--apply", description = "Apply the changes.")
     boolean apply;
 
     @Override
@@ -101,7 +101,8 @@ final class GroupResetOffsets extends ChangingSubcommand {
             return new OffsetReset.Target.Time(at.time());
         }
         throw CommandFailure.usage(
-                "--to " + where.to + " counts from the end, which moves", "from where the group is:  --by " + where.to);
+                "--to " + where.to + " is relative to the end offset, which is not supported here",
+                "to shift the committed offsets:  --by " + where.to);
     }
 
     private OffsetReset.Scope scope() {
@@ -124,7 +125,7 @@ final class GroupResetOffsets extends ChangingSubcommand {
         return new OffsetReset.Scope(chosen);
     }
 
-    /** The command line, to be repeated with --apply. */
+    /** Returns the command line to suggest for a rerun with {@code --apply}. */
     private String command() {
         StringBuilder command = new StringBuilder("raftlog group reset-offsets ").append(Names.shellWord(group));
         command.append(where.to == null ? " --by " + where.by : " --to " + where.to);

@@ -19,8 +19,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of {@code group describe}: which member reads which partition, how far it has read, and why the group is
- * behind.
+ * The output of {@code group describe}: the assignment, the lag of each partition, and the likely cause of the lag.
  *
  * @param lagRecords the total lag of all partitions; empty if the lag of any partition is unknown
  * @param behindMs the time lag of the partition that is furthest behind; empty if unknown
@@ -46,6 +45,8 @@ record GroupView(
     private static final Duration SLOW = Duration.ofSeconds(10);
 
     /**
+     * The state of one partition.
+     *
      * @param committed the committed offset; empty if there is none
      * @param first the log start offset; empty if unknown, as are {@code end}, {@code lag} and {@code behindMs}
      * @param member the name of the member that reads the partition; null if there is none
@@ -65,7 +66,7 @@ record GroupView(
             Optional<Long> inHandMs,
             String state) {}
 
-    /** The SDK's description of a member, and its name in tables. */
+    /** A member's description, with the display name that tables use for it. */
     record Member(String name, @JsonUnwrapped GroupDescription.Member member) {
         static Member of(GroupDescription.Member member) {
             return new Member(Groups.name(member), member);
@@ -199,7 +200,7 @@ record GroupView(
                         .orElse("");
     }
 
-    /** The table output. */
+    /** Returns the lines of the text output. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add(groupId + "   " + state + "   " + Units.plural(members.size(), "member") + "   "

@@ -23,7 +23,7 @@ final class Groups {
 
     private Groups() {}
 
-    /** Waits for the response. An unknown group is reported with similar names. */
+    /** Waits for the response. If the group is unknown, the error suggests similar group ids. */
     static <T> T await(Subcommand command, String group, CompletableFuture<T> response) throws Exception {
         try {
             return command.await(response);
@@ -75,8 +75,8 @@ final class Groups {
     }
 
     /**
-     * The name of a member in tables: its instance id if it is a static member, or else its client id and the beginning
-     * of its member id.
+     * Returns the display name of a member. This is the instance id of a static member, and otherwise the client id
+     * followed by a prefix of the member id.
      */
     static String name(GroupDescription.Member member) {
         return member.instanceId().orElseGet(() -> {

@@ -7,12 +7,9 @@ import io.raftlog.tools.cli.output.Table;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The text output of a reset, an undo, or the dry run of either. */
+/** The text output of {@code group reset-offsets} and {@code group undo}, including their dry runs. */
 record OffsetResetView(OffsetReset reset) {
-    /**
-     * The number of offsets by which a move changes the group's position. Without a committed offset, the position is
-     * the log start offset.
-     */
+    /** Returns the change of the committed offset. A missing committed offset counts as the log start offset. */
     private static long delta(Move move) {
         return move.to().orElse(move.firstOffset()) - move.from().orElse(move.firstOffset());
     }
@@ -23,7 +20,7 @@ record OffsetResetView(OffsetReset reset) {
                 .anyMatch(each -> moves(each) && !each.from().equals(each.to()));
     }
 
-    /** The table output; {@code next} is the command to run after this one. */
+    /** Returns the lines of the text output. The last line is {@code next}, which suggests a follow-up command. */
     List<String> lines(String next) {
         List<String> lines = new ArrayList<>();
         lines.add((reset.applied() ? "applied" : "plan (nothing changed yet)") + "   " + summary());

@@ -25,7 +25,7 @@ final class ClusterCheck {
     private static final long CACHE_TTL_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final ClientConfig config;
-    /** The check has a thread of its own, because connecting blocks. */
+    /** The check runs on a dedicated thread, because connecting to the cluster blocks. */
     private final ExecutorService executor = Executors.newSingleThreadExecutor(DaemonThreads.named("raftlog-health"));
     /** Created lazily. Confined to the executor. */
     private @Nullable RaftlogClient client;

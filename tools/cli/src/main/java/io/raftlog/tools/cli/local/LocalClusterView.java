@@ -7,7 +7,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A local cluster in {@code -o json}.
+ * The JSON representation of a local cluster.
  *
  * @param state {@code running} if all nodes run, {@code stopped} if none does, else {@code degraded}
  * @param kafkaServers the bootstrap servers for Kafka's clients
@@ -21,6 +21,8 @@ record LocalClusterView(
         List<Node> nodes) {
 
     /**
+     * The state of one node.
+     *
      * @param state {@code running}, {@code paused} or {@code stopped}
      * @param pid the process id; null if the node is not running
      * @param stoppedItself why the node stopped itself, if it did

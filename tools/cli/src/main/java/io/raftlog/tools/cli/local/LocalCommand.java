@@ -81,7 +81,9 @@ public final class LocalCommand {
 
     @Command(name = "stop", description = "Stop all nodes gracefully. Their data is kept.")
     static final class Stop extends LocalSubcommand {
-        /** The shape in {@code -o json}: {@code outcome} is {@code stopped}, {@code killed} or {@code not_running}. */
+        /**
+         * The JSON output for one node. The {@code outcome} is {@code stopped}, {@code killed} or {@code not_running}.
+         */
         private record StoppedNode(int id, String outcome) {}
 
         @Override

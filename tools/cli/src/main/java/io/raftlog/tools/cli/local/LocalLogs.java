@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 final class LocalLogs extends LocalSubcommand {
     private static final long POLL_INTERVAL_MS = 200;
 
-    /** The shape of a line in {@code -o json}. */
+    /** The JSON representation of a log line. */
     private record LogLine(int node, String line) {}
 
     @Parameters(arity = "0..1", paramLabel = "N", description = "The node id. Default: all.")
@@ -91,7 +91,11 @@ final class LocalLogs extends LocalSubcommand {
         }
     }
 
-    /** @param partialLine the bytes after the last line feed */
+    /**
+     * Prints each complete line, and keeps the remainder for the next call.
+     *
+     * @param partialLine the bytes after the last line feed
+     */
     private void printLines(int nodeId, byte[] bytes, int length, ByteArrayOutputStream partialLine) {
         for (int i = 0; i < length; i++) {
             if (bytes[i] == '\n') {

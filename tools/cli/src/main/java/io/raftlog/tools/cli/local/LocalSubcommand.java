@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A command on a local cluster, with its directory. */
+/** A command that operates on a local cluster, which {@code --data} selects. */
 public abstract class LocalSubcommand extends Subcommand {
     @Option(
             names = "--data",

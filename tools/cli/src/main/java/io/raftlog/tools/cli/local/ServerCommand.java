@@ -53,7 +53,7 @@ public final class ServerCommand {
         Map<String, String> overrides = Map.of();
 
         /**
-         * Printed when the node is ready.
+         * The output that is printed when the node is ready.
          *
          * @param stoppedItselfBefore when and why the node last stopped itself, if it ever did
          */
@@ -112,7 +112,8 @@ public final class ServerCommand {
         }
 
         /**
-         * Makes the node log to files, or to standard error if it may not write them. Must run before anything logs.
+         * Configures logging to files, or to standard error if the log directory is not writable. Must be called before
+         * anything is logged.
          */
         private void configureLogging() {
             String format = System.getProperty("raftlog.log.format", "text");
@@ -139,7 +140,7 @@ public final class ServerCommand {
             }
         }
 
-        /** systemd's log directory for the service, or else a directory beside the configuration. */
+        /** Returns the log directory that systemd provides, or else a directory next to the configuration file. */
         private Optional<String> defaultLogDirectory() {
             return Optional.ofNullable(stdio().environment().get("LOGS_DIRECTORY"))
                     .or(() -> Optional.ofNullable(file)

@@ -30,12 +30,13 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "setup",
-        description = "Write the configuration of this machine's node: the same command on each machine of a cluster.",
+        description =
+                "Write the node configuration for this machine. Run the same command on every machine of the cluster.",
         footer = {
             "",
             "  raftlog setup --cluster prod --nodes rl1,rl2,rl3",
             "",
-            "With --host, a machine that is not among --nodes joins the cluster, which must be running."
+            "To add a machine to a running cluster, keep --nodes unchanged and give the new machine's name as --host."
         })
 public final class SetupCommand extends Subcommand {
     private static final int RAFT_PORT = 9501;
@@ -48,21 +49,21 @@ public final class SetupCommand extends Subcommand {
             names = "--cluster",
             required = true,
             paramLabel = "NAME",
-            description = "Name of the cluster. Never changes.")
+            description = "The name of the cluster. It cannot be changed later.")
     String clusterId = "";
 
     @Option(
             names = "--nodes",
             required = true,
             paramLabel = "HOST,..",
-            description = "The machines that found the cluster, in the same order everywhere. Use names: an address may"
-                    + " change. HOST:PORT for another Raft port than " + RAFT_PORT + ".")
+            description = "The initial nodes, in the same order on every machine. Prefer host names: IP addresses may"
+                    + " change. Write HOST:PORT for a Raft port other than " + RAFT_PORT + ".")
     String nodes = "";
 
     @Option(
             names = "--host",
             paramLabel = "HOST",
-            description = "This machine, as the others reach it. Default: the one of --nodes that is this machine.")
+            description = "The name under which other nodes reach this machine. Default: its entry in --nodes.")
     @Nullable
     String host;
 
@@ -82,7 +83,11 @@ public final class SetupCommand extends Subcommand {
      * @param start the command that starts the node
      */
     private record SetupView(String file, String clusterId, int nodeId, List<Other> others, String start) {
-        /** @param state {@code answers}, or the reason why the node does not answer */
+        /**
+         * The reachability of another node.
+         *
+         * @param state {@code reachable}, or the reason why the node cannot be reached
+         */
         record Other(String address, String state) {}
 
         List<String> lines() {
@@ -151,7 +156,7 @@ public final class SetupCommand extends Subcommand {
                     local.isEmpty()
                             ? "none of --nodes is an address of this machine"
                             : "more than one of --nodes is this machine: " + local,
-                    "say which one it is:  --host HOST",
+                    "specify this machine's entry:  --host HOST",
                     "to add this machine to the running cluster, give its own name as --host");
         }
         return local.get(0);
@@ -168,11 +173,12 @@ public final class SetupCommand extends Subcommand {
             return false;
         } catch (UnknownHostException e) {
             throw CommandFailure.usage(
-                    "this machine cannot resolve the name " + name, "every machine must know the names of all others");
+                    "this machine cannot resolve the name " + name,
+                    "every machine must be able to resolve all names in --nodes");
         }
     }
 
-    /** The id of this machine's node if the cluster has one, or else the next free id. */
+    /** Returns the node id of this machine if it is already a member of the cluster, and otherwise the next free id. */
     private int nextNodeId(List<NodeAddress> founders, NodeAddress own) throws Exception {
         ClientConfig running = ClientConfig.of(founders.stream()
                         .map(node -> new NodeAddress(node.host(), CLIENT_PORT))
@@ -209,8 +215,8 @@ public final class SetupCommand extends Subcommand {
         if (Files.exists(target) && !Files.readAllLines(target).equals(lines)) {
             throw CommandFailure.usage(
                     target + " exists with different content",
-                    "change it by hand, or move it away",
-                    "it would be:  " + String.join("  ", lines));
+                    "edit the file, or move it away",
+                    "the new content would be:  " + String.join("  ", lines));
         }
         if (target.getParent() != null) {
             Files.createDirectories(target.getParent());
@@ -219,8 +225,8 @@ public final class SetupCommand extends Subcommand {
     }
 
     /**
-     * The command that starts the node. The systemd service is preferred, because a node that root starts by hand
-     * leaves files that the service's user cannot write.
+     * Returns the command that starts the node. The systemd service is preferred, because a node started manually as
+     * root creates files that the service user cannot write.
      */
     private static String startCommand(Path configuration) {
         boolean isService = configuration.equals(SERVICE_CONFIGURATION)
@@ -231,11 +237,11 @@ public final class SetupCommand extends Subcommand {
     private static String stateOf(NodeAddress node) {
         try (var socket = new Socket()) {
             socket.connect(new InetSocketAddress(node.host(), node.port()), CONNECT_TIMEOUT_MS);
-            return "answers";
+            return "reachable";
         } catch (UnknownHostException e) {
             return "this machine cannot resolve the name";
         } catch (IOException e) {
-            return "does not answer yet: " + e.getMessage();
+            return "not reachable yet: " + e.getMessage();
         }
     }
 }

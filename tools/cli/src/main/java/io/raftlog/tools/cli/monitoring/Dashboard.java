@@ -84,7 +84,7 @@ final class Dashboard {
         return "histogram_quantile(0.99, sum by (node, le) (rate(" + histogram + "_bucket{$in}[$__rate_interval])))";
     }
 
-    /** The document that Grafana imports. */
+    /** Returns the dashboard as a JSON model that Grafana can import. */
     static Map<String, Object> forGrafana() {
         List<Map<String, Object>> panels = new ArrayList<>();
         for (Panel panel : PANELS) {
@@ -129,7 +129,7 @@ final class Dashboard {
                 "targets", List.of(query));
     }
 
-    /** Takes alternating names and values, and keeps their order. */
+    /** Builds an ordered map from alternating keys and values. */
     private static Map<String, Object> fields(Object... namesAndValues) {
         Map<String, Object> fields = new LinkedHashMap<>();
         for (int i = 0; i < namesAndValues.length; i += 2) {

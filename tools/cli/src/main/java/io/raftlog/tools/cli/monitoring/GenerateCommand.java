@@ -27,7 +27,7 @@ public final class GenerateCommand {
 
     @Command(
             name = "alerts",
-            description = "Print alerting rules for Prometheus. Each names the command that explains it.",
+            description = "Print alerting rules for Prometheus. Each rule names a diagnostic command.",
             footer = {
                 "",
                 "raftlog generate alerts > raftlog-alerts.yml     then name the file in rule_files of prometheus.yml"

@@ -1,4 +1,4 @@
-/** {@code raftlog generate}: what Grafana and Prometheus need to watch a cluster. */
+/** The {@code raftlog generate} command, which prints a Grafana dashboard and Prometheus alerting rules. */
 @NullMarked
 package io.raftlog.tools.cli.monitoring;
 

@@ -4,8 +4,8 @@ import io.raftlog.protocol.ErrorCode;
 import java.util.List;
 
 /**
- * Ends a command with an exit code and a message. The message names the value and the rule; the advice says what to do
- * next, if possible with a command.
+ * Ends a command with an exit code and an error message. The message should name the offending value and the rule that
+ * it violates. The advice should suggest a remedy, preferably a command.
  */
 public final class CommandFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -21,17 +21,17 @@ public final class CommandFailure extends RuntimeException {
         this.advice = List.copyOf(advice);
     }
 
-    /** A failure with a code that {@code raftlog explain} knows. */
+    /** Creates a failure with an error code, which {@code raftlog explain} can describe. */
     public static CommandFailure of(ErrorCode code, String message, String... advice) {
         return new CommandFailure(ExitCode.of(code), code.label(), message, List.of(advice));
     }
 
-    /** The command line is invalid. */
+    /** Creates a failure for an invalid command line. */
     public static CommandFailure usage(String message, String... advice) {
         return new CommandFailure(ExitCode.USAGE, "", message, List.of(advice));
     }
 
-    /** Something other than raftlog failed: a file, a disk, a stream. The message must be complete. */
+    /** Creates a failure without an error code, such as an I/O error. The message must be self-explanatory. */
     public static CommandFailure failed(String message, String... advice) {
         return new CommandFailure(ExitCode.FAILED, "", message, List.of(advice));
     }

@@ -9,7 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A failure as it is printed: code and message in the first line, then the advice, indented.
+ * A printable error report. The first line has the error code and the message, and the advice follows on indented
+ * lines.
  *
  * <p>Immutable.
  *

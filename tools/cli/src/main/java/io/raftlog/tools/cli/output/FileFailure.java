@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Describes an I/O failure: what could not be done with which file, and why. */
+/** Converts I/O exceptions to error reports that name the operation, the file and the cause. */
 final class FileFailure {
     private FileFailure() {}
 
@@ -27,7 +27,11 @@ final class FileFailure {
         return failure instanceof IOException cause ? Optional.of(report(cause, null)) : Optional.empty();
     }
 
-    /** @param operation the operation that failed, if known */
+    /**
+     * Creates the report for an I/O exception.
+     *
+     * @param operation the operation that failed, if known
+     */
     private static ErrorReport report(IOException failure, @Nullable String operation) {
         if (failure instanceof NoSuchFileException missing) {
             return new ErrorReport(
@@ -46,7 +50,7 @@ final class FileFailure {
         return new ErrorReport(ExitCode.FAILED, "", message, List.of());
     }
 
-    /** The reason for a failure in words. Some exceptions carry no reason, so it is derived from their type. */
+    /** Returns a readable reason for the failure. If the exception has none, the reason is derived from its type. */
     private static String reason(FileSystemException failure) {
         if (failure.getReason() != null) {
             return failure.getReason();

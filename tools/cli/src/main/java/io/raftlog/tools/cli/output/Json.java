@@ -46,7 +46,7 @@ public final class Json {
     /**
      * Parses a document.
      *
-     * @throws IllegalArgumentException saying what is wrong with the text
+     * @throws IllegalArgumentException if the document is not valid JSON
      */
     public static JsonNode read(byte[] document) {
         try {
@@ -57,7 +57,11 @@ public final class Json {
         }
     }
 
-    /** Parses a document that {@link #indented} wrote. Throws as {@link #read(byte[])}. */
+    /**
+     * Parses a document that {@link #indented} wrote.
+     *
+     * @throws IllegalArgumentException if the document is not valid JSON for the type
+     */
     public static <T> T read(byte[] document, Class<T> type) {
         try {
             return MAPPER.readValue(document, type);
@@ -107,8 +111,8 @@ public final class Json {
     }
 
     /**
-     * Holds a strict JSON reader. It refuses duplicate fields and trailing text, because part of the input would be
-     * lost silently. Strings may be as long as a record.
+     * Lazily holds a strict JSON reader. It rejects duplicate fields and trailing text, which would otherwise be
+     * dropped silently. String length is unlimited, because a string can hold a whole record.
      */
     private static final class Reading {
         static final ObjectReader STRICT = new ObjectMapper(JsonFactory.builder()
@@ -122,7 +126,7 @@ public final class Json {
                         DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
     }
 
-    /** Holds the mapper for YAML streams. It is created on demand and kept, because a stream has many documents. */
+    /** Lazily holds the mapper for YAML streams, which is reused for all documents of a stream. */
     private static final class YamlDocuments {
         static final ObjectMapper MAPPER = configure(YAMLMapper.builder())
                 .disable(YAMLGenerator.Feature.SPLIT_LINES)

@@ -25,7 +25,9 @@ public final class Output {
         this.clusterId = clusterId;
     }
 
-    /** A copy that adds the cluster's id to each value: as the last line, or as a field. */
+    /**
+     * Returns an output that adds the cluster id to each value, as a last line in text and as a field in JSON or YAML.
+     */
     public Output about(String clusterId) {
         return new Output(stdout, format, clusterId);
     }
@@ -34,8 +36,8 @@ public final class Output {
     public <T> void print(T value, Function<T, List<String>> text) {
         switch (format) {
             case TABLE, WIDE -> {
-                // The text contains ids that clients choose. Escaping keeps them from controlling the operator's
-                // terminal.
+                // The text may contain client-supplied ids. Escape it, so that they cannot inject terminal control
+                // sequences.
                 text.apply(value).forEach(line -> stdout.line(Names.escaped(line)));
                 if (!clusterId.isEmpty()) {
                     stdout.line("cluster: " + clusterId);

@@ -5,16 +5,16 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a broken pipe without writing to it. Otherwise a command that waits for new records would
- * notice only with the next one, which may never come.
+ * Detects a broken pipe without writing to it. Without this, a command that waits for new records would notice the
+ * broken pipe only when it prints the next record, which may never arrive.
  *
  * <p>Uses {@code poll(2)} through an internal class of the JDK, whose package the launcher opens ({@code --add-opens}).
- * Without that, a broken pipe is only noticed when writing.
+ * If the package is not open, a broken pipe is only noticed when writing.
  *
  * <p>Confined to one thread.
  */
 final class Pipe {
-    /** POLLERR and POLLHUP, on Linux and macOS alike. */
+    /** The poll events POLLERR and POLLHUP, which have the same values on Linux and macOS. */
     private static final int BROKEN = 0x08 | 0x10;
 
     private final FileDescriptor writable;

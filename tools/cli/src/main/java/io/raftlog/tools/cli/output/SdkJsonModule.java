@@ -25,8 +25,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Writes the records of the SDK's admin API, so that commands can print them without a copy. A duration is written in
- * milliseconds, and its name gets the suffix {@code Ms}. The mix-ins list the fields whose JSON name differs.
+ * A Jackson module that serializes the result types of the admin API, so that commands need no separate view classes. A
+ * duration is written in milliseconds, and its name gets the suffix {@code Ms}. The mix-ins list the fields whose JSON
+ * name differs.
  */
 final class SdkJsonModule extends SimpleModule {
     private static final long serialVersionUID = 1L;

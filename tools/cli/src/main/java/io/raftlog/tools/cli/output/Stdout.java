@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
  * Standard output as bytes, buffered until {@link #flush()}. Unlike {@link java.io.PrintStream}, it reports write
  * errors, and distinguishes a closed pipe from a full disk.
  *
- * <p>Output to a broken pipe is dropped: the work and the exit code of a command do not depend on its reader.
+ * <p>Output to a broken pipe is discarded, so that a closed pipe affects neither a command's work nor its exit code.
  * Commands that print endlessly use {@link #flushToReader()}, so that {@code raftlog consume T | head} ends. All other
  * errors end the command.
  *
@@ -22,7 +22,7 @@ import java.util.function.BooleanSupplier;
 public final class Stdout extends OutputStream {
     private static final int BUFFER_BYTES = 64 * 1024;
 
-    /** The reader of standard output has closed the pipe. Not a failure. */
+    /** Signals that the reader of standard output has closed the pipe. The command then ends successfully. */
     public static final class BrokenPipeException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -44,7 +44,11 @@ public final class Stdout extends OutputStream {
         this(raw, () -> false);
     }
 
-    /** @param pipeBroken detects a broken pipe without writing */
+    /**
+     * Wraps an output stream.
+     *
+     * @param pipeBroken detects a broken pipe without writing
+     */
     Stdout(OutputStream raw, BooleanSupplier pipeBroken) {
         this.buffered = new BufferedOutputStream(raw, BUFFER_BYTES);
         this.pipeBroken = pipeBroken;
@@ -95,7 +99,7 @@ public final class Stdout extends OutputStream {
         flush();
     }
 
-    /** Reports a failure only once: the buffered bytes are lost, and every later flush would fail again. */
+    /** Runs an I/O action. Only the first failure is reported, because every later flush would fail in the same way. */
     private void attempt(IoAction action) {
         if (broken || failed) {
             return;

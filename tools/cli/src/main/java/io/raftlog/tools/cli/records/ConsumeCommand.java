@@ -56,7 +56,8 @@ public final class ConsumeCommand extends Subcommand {
     @Option(
             names = "--to",
             paramLabel = "POSITION",
-            description = "Where to end in each partition, exclusive; end is the end at the start of the command.")
+            description =
+                    "Where to stop in each partition, exclusive; end means the end offset when the command starts.")
     @Nullable
     LogPosition to;
 
@@ -156,7 +157,7 @@ public final class ConsumeCommand extends Subcommand {
 
     private @Nullable LogPosition end() {
         if (exitAtEnd && to != null) {
-            throw CommandFailure.usage("-e and --to both say where to end", "leave one of them out");
+            throw CommandFailure.usage("-e and --to cannot be combined", "leave one of them out");
         }
         return exitAtEnd ? new LogPosition.End() : to;
     }
@@ -164,8 +165,7 @@ public final class ConsumeCommand extends Subcommand {
     private RecordPrinter printer() {
         if (!output().format().isText()) {
             if (format != null) {
-                throw CommandFailure.usage(
-                        "-f and -o " + output().format() + " both say how to print", "leave one out");
+                throw CommandFailure.usage("-f and -o " + output().format() + " cannot be combined", "leave one out");
             }
             return RecordPrinter.objects(output().format());
         }

@@ -23,7 +23,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Prints a topic as a member of a group. Records are committed after they were printed.
+ * Consumes a topic as a group member and prints its records. Offsets are committed after their records have been
+ * printed.
  *
  * @param exitAtEnd whether to end when all assigned partitions are read to their end, or no partition will be assigned
  */
@@ -112,9 +113,9 @@ record GroupConsumeLoop(String group, Topic topic, LogPosition from, boolean exi
     }
 
     /**
-     * Whether other members have all partitions, so that none is left for this member. An empty assignment alone does
-     * not prove that: the assignment may not be computed yet, a new topic may not be known yet, or other members may
-     * still have to release partitions.
+     * Returns whether all partitions are assigned to other members, so that this member will get none. An empty
+     * assignment alone does not prove this, because the rebalance may still be in progress or the coordinator may not
+     * know a new topic yet.
      */
     private boolean isUnassigned(RaftlogClient client, Consumer<byte[], byte[]> consumer) {
         GroupMembership membership = consumer.membership().orElseThrow();

@@ -19,12 +19,16 @@ import org.jspecify.annotations.Nullable;
 final class InputRecords {
     private static final int MAX_CHUNK_BYTES = 1 << 20;
 
-    /** Parses one line. An invalid one throws {@link IllegalArgumentException} saying what is wrong with it. */
+    /** Parses one line, and throws {@link IllegalArgumentException} with the reason if the line is invalid. */
     interface Parser {
         LineFormat.Parts read(byte[] line);
     }
 
-    /** @param line the line number, counted from 1 */
+    /**
+     * A parsed input line.
+     *
+     * @param line the line number, counted from 1
+     */
     record Input(long line, LineFormat.Parts parts) {}
 
     private final Lines lines;
@@ -37,8 +41,9 @@ final class InputRecords {
     }
 
     /**
-     * Waits for a record and returns it with those that are available already; empty at the end of the input. An
-     * invalid line throws only after all records before it were returned.
+     * Blocks for the next record, and returns it together with any further records that are already buffered. Returns
+     * an empty list at the end of the input. The error for an invalid line is thrown only after all earlier records
+     * have been returned.
      */
     List<Input> next() throws IOException {
         List<Input> records = new ArrayList<>();
@@ -63,18 +68,18 @@ final class InputRecords {
 
     static CommandFailure invalidLine(long line, String reason) {
         return CommandFailure.usage(
-                "line " + line + " " + reason, "the lines before it are sent; this one and what follows is not");
+                "line " + line + " " + reason, "all earlier lines were sent; this line and later ones were not");
     }
 
-    /** The whole line is the value. The key is the same for all records, or there is none. */
+    /** Returns a parser that uses the whole line as the value, and {@code key}, which may be null, as the key. */
     static Parser wholeLine(@Nullable String key) {
         byte[] bytes = key == null ? null : key.getBytes(StandardCharsets.UTF_8);
         return line -> new LineFormat.Parts(bytes, line, null, null);
     }
 
     /**
-     * Refuses the output of {@code consume -o jsonl}: a user who copies a topic wants the records themselves, not
-     * values that contain their JSON.
+     * Wraps a parser to reject lines that {@code consume -o jsonl} printed. A user who pipes such lines almost
+     * certainly wants to copy the records, not to store their JSON as values.
      */
     static Parser refusingEnvelopes(Parser parser) {
         return line -> {
@@ -87,7 +92,7 @@ final class InputRecords {
         };
     }
 
-    /** The whole line is the value; the key is one of its JSON fields. */
+    /** Returns a parser that uses the whole line as the value, and one of its JSON fields as the key. */
     static Parser keyField(JsonField field) {
         return line -> {
             byte[] key = field.of(line)
@@ -96,7 +101,7 @@ final class InputRecords {
         };
     }
 
-    /** The key ends at the first separator, the value begins after it. */
+    /** Returns a parser that splits each line into key and value at the first separator. */
     static Parser keySeparator(String separator) {
         LineFormat format = LineFormat.parse("%k" + separator.replace("%", "%%") + "%v");
         return line -> {
@@ -108,7 +113,10 @@ final class InputRecords {
         };
     }
 
-    /** Turns an empty value into a tombstone, also if its line ends in CR LF. */
+    /**
+     * Wraps a parser to turn empty values into tombstones. A value that is only the CR of a CR LF line ending counts as
+     * empty.
+     */
     static Parser emptyAsTombstone(Parser parser) {
         return line -> {
             LineFormat.Parts parts = parser.read(line);

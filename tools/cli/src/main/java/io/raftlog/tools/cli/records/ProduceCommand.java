@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
             "Copy a topic:  raftlog consume FROM -e -o jsonl | raftlog produce TO --input-format jsonl"
         })
 public final class ProduceCommand extends Subcommand {
-    /** The meaning of an input line; in lower case on the command line. */
+    /** The values of {@code --input-format}, which are written in lower case on the command line. */
     enum InputFormat {
         LINES,
         JSONL
@@ -77,9 +77,8 @@ public final class ProduceCommand extends Subcommand {
     @Option(
             names = "--input-format",
             paramLabel = "FORMAT",
-            description =
-                    "lines: each is a value, whatever it looks like. jsonl: each is a record as consume -o jsonl prints"
-                            + " it, with its key, value, headers and time. Default: lines; one that is such a record is refused.")
+            description = "lines: each line is a value. jsonl: each line is a record as printed by consume -o jsonl,"
+                    + " with key, value, headers and timestamp. Default: lines, but jsonl records are refused.")
     @Nullable
     InputFormat inputFormat;
 
@@ -148,7 +147,7 @@ public final class ProduceCommand extends Subcommand {
                         .maxBlock(global().timeout)
                         .build();
                 Progress progress = Progress.of(stdio(), "produce " + topic, "records", -1)) {
-            // On Ctrl-C: records that were read are still sent and acknowledged.
+            // On Ctrl-C, close the producer, which delivers the records that have already been read.
             Thread onInterrupt = new Thread(producer::close, "interrupted");
             Runtime.getRuntime().addShutdownHook(onInterrupt);
             new ProduceLoop(
@@ -193,7 +192,7 @@ public final class ProduceCommand extends Subcommand {
                     + " select the key");
         }
         if (keepPartitions && !isRecords) {
-            throw CommandFailure.usage("--keep-partitions needs lines that name one: --input-format jsonl");
+            throw CommandFailure.usage("--keep-partitions requires --input-format jsonl");
         }
         try {
             InputRecords.Parser parser = chosen();

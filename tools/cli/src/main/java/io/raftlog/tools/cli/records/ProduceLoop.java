@@ -25,7 +25,9 @@ final class ProduceLoop {
     private final Function<Input, CompletableFuture<RecordMetadata>> send;
     private final ProduceReport report;
 
-    /** Events for this thread: input and completions. Bounded by the producer's buffer. */
+    /**
+     * The tasks for the loop's thread: input chunks and send completions. The producer's buffer limits their number.
+     */
     private final BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
 
     private final Semaphore queuePermits = new Semaphore(MAX_QUEUED_CHUNKS);

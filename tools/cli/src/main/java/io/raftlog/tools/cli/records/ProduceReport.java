@@ -32,7 +32,7 @@ final class ProduceReport {
         }
     }
 
-    /** The shape of a line of {@code -o jsonl}. */
+    /** The JSON line that {@code -o jsonl} prints for each acknowledged record. */
     private record Acknowledged(String topic, int partition, long offset, long timestamp, boolean duplicate) {}
 
     private static final int MAX_REPORTED_LINES = 20;
@@ -61,7 +61,11 @@ final class ProduceReport {
         bytes += length(record.parts().key()) + length(record.parts().value());
     }
 
-    /** @param metadata the acknowledgement; null if the record failed, or in a dry run */
+    /**
+     * Records the outcome of one record.
+     *
+     * @param metadata the acknowledgement; null if the record failed, or in a dry run
+     */
     void completed(long line, @Nullable RecordMetadata metadata, @Nullable Throwable problem) {
         if (metadata == null) {
             failed++;
@@ -90,7 +94,7 @@ final class ProduceReport {
         }
     }
 
-    /** Prints the acknowledgements so far, if each record is to be printed. */
+    /** Flushes the acknowledgements that {@code -o jsonl} has printed so far. */
     void flush() {
         try {
             stdout.flush();
@@ -101,7 +105,8 @@ final class ProduceReport {
 
     private CommandFailure unwritable(CommandFailure unwritable) {
         return CommandFailure.failed(
-                String.valueOf(unwritable.getMessage()), Units.count(read) + " records were read and sent until then");
+                String.valueOf(unwritable.getMessage()),
+                Units.count(read) + " records were read and sent before the error");
     }
 
     boolean hasFailed() {

@@ -17,9 +17,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the output of {@code consume -o jsonl} ({@link RecordPrinter.Envelope}) to exactly the same record: a missing
- * key differs from an empty one, and a tombstone from an empty value. In a line written by hand only the value is
- * required. Unknown fields are refused, because their content would be lost.
+ * Parses a line that {@code consume -o jsonl} printed ({@link RecordPrinter.Envelope}) back into the original record.
+ * Null keys and values are distinguished from empty ones. Only the value field is required, so lines can also be
+ * written by hand. Unknown fields are rejected rather than dropped.
  */
 final class RecordLine {
     private static final Set<String> FIELDS = Set.of(
@@ -38,7 +38,11 @@ final class RecordLine {
 
     private RecordLine() {}
 
-    /** @param keepPartition whether the record goes to the partition that the line names */
+    /**
+     * Parses one line.
+     *
+     * @param keepPartition whether the record goes to the partition that the line names
+     */
     static LineFormat.Parts read(byte[] line, boolean keepPartition) {
         JsonNode record = object(line);
         requireOnly(FIELDS, record);
@@ -84,7 +88,7 @@ final class RecordLine {
     private static byte @Nullable [] bytes(JsonNode object, String name) {
         JsonNode value = object.get(name);
         if (value == null) {
-            throw new IllegalArgumentException("has no \"" + name + "\"; null says that there is none");
+            throw new IllegalArgumentException("has no \"" + name + "\"; write null if there is none");
         }
         if (value.isNull()) {
             return null;

@@ -45,7 +45,7 @@ public interface RecordPrinter {
     }
 
     /**
-     * A record in {@code -o json}.
+     * The JSON representation of a record.
      *
      * @param keyEncoding {@code utf8} or {@code base64}
      */
@@ -85,7 +85,7 @@ public interface RecordPrinter {
         }
     }
 
-    /** Bytes as a JSON string, without loss. */
+    /** A lossless text encoding of bytes: UTF-8 if the bytes are valid UTF-8, and otherwise Base64. */
     record Text(@Nullable String text, String encoding) {
         static Text of(byte @Nullable [] bytes) {
             if (bytes == null) {

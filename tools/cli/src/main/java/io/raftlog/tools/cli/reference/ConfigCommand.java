@@ -53,10 +53,10 @@ public final class ConfigCommand {
 
     @Command(name = "explain", description = "Explain a configuration key, its default and the allowed values.")
     static final class Explain extends Subcommand {
-        @Parameters(paramLabel = "KEY", description = "As node.id or retention.ms; see raftlog config list.")
+        @Parameters(paramLabel = "KEY", description = "A key such as node.id or retention.ms; see raftlog config list.")
         String key;
 
-        @Option(names = "--topic", description = "The topic's key, if a node has one of the same name.")
+        @Option(names = "--topic", description = "Explain the topic key, even if there is a node key of the same name.")
         boolean ofTopic;
 
         @Override

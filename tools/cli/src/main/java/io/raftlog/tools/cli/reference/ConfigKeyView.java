@@ -6,7 +6,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A configuration key in {@code -o json}.
+ * The JSON representation of a configuration key.
  *
  * @param defaultValue the default; null if the key must be set
  * @param allowed the rule for values; empty if any value of the type is allowed

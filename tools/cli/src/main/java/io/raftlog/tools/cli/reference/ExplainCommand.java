@@ -14,11 +14,14 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "explain", description = "Explain an error code, and whether the operation may have happened.")
 public final class ExplainCommand extends Subcommand {
-    @Parameters(arity = "0..1", paramLabel = "CODE", description = "As RL-1004 or 1004. Without one: all codes.")
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "CODE",
+            description = "An error code such as RL-1004 or 1004. Default: list all codes.")
     @Nullable
     String code;
 
-    /** The shape of one code in {@code -o json}. */
+    /** The JSON representation of an error code. */
     private record CodeView(String code, String name, String meaning, boolean retriable, String outcome) {
         static CodeView of(ErrorCode code) {
             return new CodeView(

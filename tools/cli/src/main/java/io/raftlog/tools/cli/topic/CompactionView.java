@@ -15,6 +15,8 @@ import java.util.TreeMap;
  */
 record CompactionView(String topic, boolean done, List<Replica> replicas, Map<Integer, String> silentNodes) {
     /**
+     * The compaction progress of one replica.
+     *
      * @param compactedBelow the offset below which all records are compacted
      * @param state {@code ok}, or what is left to do and why
      */
@@ -44,7 +46,7 @@ record CompactionView(String topic, boolean done, List<Replica> replicas, Map<In
                 : "waiting for the Raft log to release offset " + replica.touchableOffset();
     }
 
-    /** The table output. */
+    /** Returns the lines of the text output. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         Table table = new Table("PARTITION", "NODE", "COMPACTED BELOW", "END", "STATE");

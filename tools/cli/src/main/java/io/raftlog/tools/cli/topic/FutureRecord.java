@@ -17,15 +17,18 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * A record whose timestamp is further in the future than clock skew explains. Retention cannot know its age, and keeps
- * its whole segment for longer than the topic's configuration says.
+ * A record whose timestamp is further in the future than clock skew explains. Such a record keeps its whole segment
+ * from being deleted after {@code retention.ms}.
  *
  * @param offset the offset of the first such record in the partition
  */
 record FutureRecord(int partition, long offset, String timestamp) {
     private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
 
-    /** Queries the partitions that have a leader. Returns none if one of them does not respond. */
+    /**
+     * Finds the first future record of each partition that has a leader. Returns an empty list if any leader does not
+     * respond.
+     */
     static List<FutureRecord> of(RaftlogClient client, TopicDescription description) {
         Instant future = Instant.now().plus(MAX_CLOCK_SKEW);
         Map<TopicPartition, Instant> timestamps = description.partitions().stream()

@@ -218,7 +218,7 @@ public final class TopicCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            // An unknown topic is reported before the user is asked to confirm.
+            // Report an unknown topic before prompting for confirmation.
             await(admin().deleteTopic(topic, ChangeMode.DRY_RUN));
             if (!dryRun) {
                 confirm("This deletes the topic " + topic + " and all its records.", topic);

@@ -33,17 +33,16 @@ record TopicDescriptionView(
         @Nullable Long sizeBytes,
         List<Partition> partitions,
         List<FutureRecord> futureRecords) {
-    /**
-     * A replica counts as behind if its leader has not heard from it for this long, or if it lags by at least
-     * {@code MAX_LAG_ENTRIES} entries.
-     */
+    /** The time without contact to the leader after which a follower is reported as lagging. */
     private static final Duration MAX_SILENCE = Duration.ofSeconds(4);
 
     private static final long MAX_LAG_ENTRIES = 100;
 
     /**
-     * @param firstOffset the log start offset; null, like the other nullable fields, if the leader did not respond
-     * @param state {@code ok}, {@code no leader}, {@code not writable yet}, or what is wrong with which replica
+     * The status of one partition.
+     *
+     * @param firstOffset the log start offset; null if the leader did not respond, as are all other nullable fields
+     * @param state {@code ok}, {@code no leader}, {@code not writable yet}, or a description of the replicas' problems
      */
     record Partition(
             @JsonUnwrapped Topic.Partition layout,
@@ -68,6 +67,8 @@ record TopicDescriptionView(
     }
 
     /**
+     * Creates the view of a topic.
+     *
      * @param futureRecords the records with a future timestamp; they matter only if the topic deletes records by age
      */
     static TopicDescriptionView of(TopicDescription description, List<FutureRecord> futureRecords) {
@@ -112,13 +113,13 @@ record TopicDescriptionView(
         return problems.isEmpty() ? "ok" : String.join(", ", problems);
     }
 
-    /** As {@code orders   6 partitions · 3 replicas}. */
+    /** Formats the topic's heading, such as {@code orders 6 partitions · 3 replicas}. */
     static String heading(Topic topic) {
         return topic.name() + "   " + Units.plural(topic.partitions().size(), "partition") + " · "
                 + Units.plural(topic.replicationFactor(), "replica");
     }
 
-    /** The table output. */
+    /** Returns the lines of the text output. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add(heading(topic)
@@ -155,7 +156,7 @@ record TopicDescriptionView(
         return lines;
     }
 
-    /** Marks configs that are accepted for compatibility with Kafka's tools but have no effect. */
+    /** Formats a config entry. An entry that is accepted only for Kafka compatibility is marked as having no effect. */
     private String setting(Map.Entry<String, String> config) {
         return config + (topic.effectiveConfigs().containsKey(config.getKey()) ? "" : " (without effect)");
     }
@@ -188,12 +189,12 @@ record TopicDescriptionView(
             return Long.parseLong(
                     topic.effectiveConfigs().getOrDefault(key, "-1").strip());
         } catch (NumberFormatException e) {
-            // A newer node may use another format.
+            // A newer node may report the value in a format that this version cannot parse.
             return -1;
         }
     }
 
-    /** A star marks a replica that is behind. */
+    /** Formats the replica list, with an asterisk after each lagging replica. */
     private static String replicas(Partition partition) {
         return partition.layout().replicas().stream()
                 .map(node -> node

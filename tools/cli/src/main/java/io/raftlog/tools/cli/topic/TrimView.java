@@ -12,6 +12,8 @@ import java.util.List;
  */
 record TrimView(String topic, boolean applied, List<Partition> partitions) {
     /**
+     * The effect of the trim on one partition.
+     *
      * @param now the log start offset before the trim
      * @param then the log start offset after the trim
      * @param end the offset after the last record
@@ -27,7 +29,7 @@ record TrimView(String topic, boolean applied, List<Partition> partitions) {
         return partitions.stream().mapToLong(each -> each.then() - each.now()).sum();
     }
 
-    /** The table output; {@code next} is the command that applies the change, or empty. */
+    /** Returns the lines of the text output. {@code next} is the command that applies the change, or empty. */
     List<String> lines(String heading, String next) {
         List<String> lines = new ArrayList<>();
         lines.add(

@@ -92,7 +92,7 @@ public final class TransactionCommand {
             name = "abort",
             description = {
                 "Abort an open transaction, so that readers need not wait for its timeout.",
-                "What it has written is never read. A running Kafka producer is fenced; a group member that"
+                "Its records are never delivered. A running Kafka producer is fenced; a group member that"
                         + " processes records recovers automatically."
             })
     static final class Abort extends ChangingSubcommand {
@@ -109,7 +109,10 @@ public final class TransactionCommand {
         protected ExitCode run() throws Exception {
             TransactionView found = TransactionView.of(Describe.find(this, id));
             if (!dryRun) {
-                confirm("This drops what " + id + " has written in " + found.age() + ".", id);
+                confirm(
+                        "This aborts the transaction of " + id + ", open for " + found.age()
+                                + ", and discards its records.",
+                        id);
                 await(admin().abortTransaction(id));
             }
             output().print(

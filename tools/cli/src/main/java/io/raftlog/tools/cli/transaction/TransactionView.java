@@ -13,12 +13,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction that has not ended, in the output of commands.
+ * The output representation of a transaction that has not completed.
  *
  * @param state {@code open}, {@code committing} or {@code aborting}
  * @param abortedInMs the time left until the transaction times out; null once its outcome is decided
- * @param groupId the group of the member that began the transaction; null, like {@code memberId}, for a transaction of
- *     a Kafka producer
+ * @param groupId the group of the member that began the transaction; null for a Kafka producer, as is {@code memberId}
  * @param client the member's client id and host; null if the member has left its group, or was not looked up
  * @param partitions the partitions in the transaction, such as {@code booked/0}
  */

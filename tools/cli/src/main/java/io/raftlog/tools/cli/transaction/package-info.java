@@ -1,4 +1,4 @@
-/** {@code raftlog transaction}. */
+/** The {@code raftlog transaction} commands. */
 @NullMarked
 package io.raftlog.tools.cli.transaction;
 

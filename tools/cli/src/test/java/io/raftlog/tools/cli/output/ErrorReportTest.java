@@ -31,20 +31,20 @@ class ErrorReportTest {
     @Test
     void anUnknownOutcomeGetsAWarning() {
         ErrorReport report =
-                ErrorReport.of(new OutcomeUnknownException(Refusal.of(ErrorCode.TIMED_OUT, "no answer within 30 s")));
+                ErrorReport.of(new OutcomeUnknownException(Refusal.of(ErrorCode.TIMED_OUT, "no response within 30 s")));
 
         assertThat(report.lines())
                 .containsExactly(
-                        "RL-5001 no answer within 30 s",
+                        "RL-5001 no response within 30 s",
                         "  it is unknown whether it happened: check before you repeat it");
         assertThat(report.exitCode()).isEqualTo(ExitCode.UNAVAILABLE);
     }
 
     @Test
     void aUsageFailureHasNoCode() {
-        ErrorReport report = ErrorReport.of(CommandFailure.usage("-e and --to both say where to end", "leave one out"));
+        ErrorReport report = ErrorReport.of(CommandFailure.usage("-e and --to cannot be combined", "leave one out"));
 
-        assertThat(report.lines()).containsExactly("raftlog: -e and --to both say where to end", "  leave one out");
+        assertThat(report.lines()).containsExactly("raftlog: -e and --to cannot be combined", "  leave one out");
         assertThat(report.exitCode()).isEqualTo(ExitCode.USAGE);
     }
 

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The input stays open, and sends more lines only after the earlier ones are acknowledged. */
+/**
+ * Tests producing from an input that stays open and supplies more lines only after the earlier ones are acknowledged.
+ */
 @Timeout(60)
 class ProduceLoopTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -31,7 +31,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** The exact JSON documents that programs read: any change breaks scripts. */
+/** Pins the exact JSON output of commands, because scripts depend on it. */
 class JsonShapesTest {
     private static final UUID ID = UUID.fromString("00000000-0000-4000-8000-000000000000");
     private static final Topic TOPIC = new Topic(

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The hint of {@code topic describe} about long-running transactions. */
+/** Tests the hint about long-running transactions in {@code topic describe}. */
 class LongTransactionTest {
     @Test
     void onlyOldTransactionsOnTheTopicAreListed() {
