@@ -11,17 +11,20 @@ import java.util.Optional;
 /**
  * Finds periods in which none of a set of sends was acknowledged. Runs in O(n log n).
  *
- * <p>A gap lies between two acknowledgements, or at either end of the history. A gap at the start lasts from the
- * beginning of a send to the first acknowledgement. A gap at the end lasts from the beginning of an unacknowledged send
- * until the last such send failed. There is no gap at the end if a send merely never returned, or if the clients
- * stopped sending.
+ * <p>A gap lies between two acknowledgements, or at either end of the history. A leading gap lasts from the start of
+ * the first completed send to the first acknowledgement. A trailing gap lasts from the start of the first send after
+ * the last acknowledgement until the last send has failed. Sends that never returned do not cause a trailing gap, and
+ * neither does a time in which the clients sent nothing.
  *
  * <p>Immutable.
  */
 final class AckGaps {
     /** Receives each gap. */
     interface Listener {
-        /** Reports that no send was acknowledged between {@code from} and {@code to}, as the two events show. */
+        /**
+         * Called for a gap from time {@code from} to time {@code to}, which the events {@code before} and {@code after}
+         * delimit.
+         */
         void gap(Event before, Event after, long from, long to);
     }
 
@@ -45,7 +48,7 @@ final class AckGaps {
             Event after = acknowledged.get(n);
             listener.gap(before, after, before.time(), after.time());
         }
-        atBothEnds(listener);
+        leadingAndTrailingGaps(listener);
     }
 
     /** Reports as gaps only the periods in which a send was pending. */
@@ -61,10 +64,10 @@ final class AckGaps {
                 listener.gap(before, after, sends.get(waiting).begin(), after.time());
             }
         }
-        atBothEnds(listener);
+        leadingAndTrailingGaps(listener);
     }
 
-    private void atBothEnds(Listener listener) {
+    private void leadingAndTrailingGaps(Listener listener) {
         if (acknowledged.isEmpty()) {
             trailingGap(Long.MIN_VALUE, Optional.empty(), listener);
             return;
@@ -92,7 +95,10 @@ final class AckGaps {
                 });
     }
 
-    /** Excludes transactions that also poll, because they may have waited for records. */
+    /**
+     * Returns whether the send has completed. Returns false for a transaction that also polls, because its time may
+     * have been spent waiting for records.
+     */
     private static boolean isCompletedSend(Operation send) {
         return send.completion() != null
                 && !(send.request() instanceof EventPayload.Steps request

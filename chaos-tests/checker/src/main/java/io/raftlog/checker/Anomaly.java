@@ -2,7 +2,10 @@ package io.raftlog.checker;
 
 import java.util.Optional;
 
-/** The anomalies that a history can contain, root causes first: an anomaly tends to be the cause of those after it. */
+/**
+ * The anomalies that a history can contain. They are declared root causes first: an anomaly often causes those that are
+ * declared after it.
+ */
 public enum Anomaly {
     FUTURE_READ("future-read", "read before it was sent: the recorder or its clock is broken"),
     SERVER_ASSERT("server-assert", "a node's log reports a broken invariant or an unexplained error"),
@@ -31,13 +34,13 @@ public enum Anomaly {
     INT_NONMONOTONIC_SEND(
             "int-nonmonotonic-send",
             "a later send of an operation got the same offset as an earlier one, or a lower one"),
-    NONMONOTONIC_SEND("nonmonotonic-send", "a producer's later send lies before its earlier one"),
+    NONMONOTONIC_SEND("nonmonotonic-send", "a producer's later send got a lower offset than an earlier one"),
     OVERTAKEN_SEND("overtaken-send", "a leader rejected a request, and appended a later one of the same connection"),
     ZOMBIE_COMMIT("zombie-commit", "a commit by an old generation was accepted"),
-    DUAL_OWNERSHIP("dual-ownership", "two members had one partition in one generation"),
+    DUAL_OWNERSHIP("dual-ownership", "two members owned the same partition in one generation"),
     COMMIT_REGRESS("commit-regress", "a committed offset decreased"),
-    PHANTOM_COMMIT("phantom-commit", "a committed offset that was never committed"),
-    GROUP_SKIP("group-skip", "below the committed offset, never delivered"),
+    PHANTOM_COMMIT("phantom-commit", "a committed offset that no commit had requested"),
+    GROUP_SKIP("group-skip", "a record below the committed offset was never delivered"),
     RESUME_SKIP("resume-skip", "a resuming group skipped records that still existed"),
     METADATA_NONLINEARIZABLE("metadata-nonlinearizable", "the operations on a topic are not linearizable"),
     INT_POLL_SKIP("int-poll-skip", "records skipped within a poll"),
@@ -57,7 +60,7 @@ public enum Anomaly {
         this.meaning = meaning;
     }
 
-    /** The name in verdicts, such as {@code lost-acked}. */
+    /** Returns the name that verdicts use for this anomaly, such as {@code lost-acked}. */
     public String label() {
         return label;
     }

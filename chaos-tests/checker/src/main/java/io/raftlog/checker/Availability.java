@@ -14,13 +14,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * {@code unavailable}: no send was acknowledged for longer than {@code max_gap}, either in the whole cluster, or in one
- * partition that had a pending send while sends to other partitions were acknowledged. The time before the first
- * acknowledgement and after the last counts too, if sends ended with errors (see {@link AckGaps}). Runs in O(n log n).
+ * Detects {@code unavailable}: no send was acknowledged for longer than {@code max_gap}. The check applies to the whole
+ * cluster, and to each partition while a send to it was pending. The time before the first acknowledgement and after
+ * the last one counts too, if sends failed during that time (see {@link AckGaps}). Runs in O(n log n).
  *
  * <p>Time without a healthy majority does not count (see {@link MajorityTime}). A failed send ({@code fail}) counts
  * only if its error is one of the {@code unavailable_errors}, because a healthy cluster would return the other errors
- * too. Sends with {@code x.untimed} are ignored: their client pauses, so its gaps do not measure the cluster.
+ * too. Sends with {@code x.untimed} are ignored, because their client pauses between sends on purpose.
  */
 final class Availability implements Detector {
     @Override
@@ -49,8 +49,8 @@ final class Availability implements Detector {
                 .forEach((key, partitionSends) -> new AckGaps(partitionSends)
                         .whileSendsPending((before, after, from, to) -> {
                             long length = clock.longest(from, to);
-                            // If nothing was acknowledged in the whole cluster, the partition is not reported
-                            // separately.
+                            // Do not report the partition separately if its gap overlaps an outage of the whole
+                            // cluster.
                             Map.Entry<Long, Long> outage = outages.lowerEntry(after.time());
                             if (length > maxGap && (outage == null || outage.getValue() <= before.time())) {
                                 findings.add(finding(key, before, after, length));

@@ -9,7 +9,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * A requested commit of a group's offset, by a {@code commit} or within a transaction, with any outcome.
+ * An attempt to commit a consumer group's offset, by a {@code commit} operation or within a transaction. The attempt
+ * may have any outcome.
  *
  * <p>Immutable.
  */

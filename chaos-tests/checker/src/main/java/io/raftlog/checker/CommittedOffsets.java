@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a group's committed offset only grows, except by commits with {@code x.rewind}. A {@code committed}
- * operation fetches that offset. Runs in O(n log n).
+ * Checks that the committed offset of a consumer group never decreases, except through commits with {@code x.rewind}.
+ * The offset is observed by {@code committed} operations, called fetches below. Runs in O(n log n).
  *
  * <ul>
  *   <li>{@code commit-regress}: a fetch returned a lower offset, or none, although a commit or another fetch with a
@@ -55,7 +55,10 @@ final class CommittedOffsets implements Detector {
         });
     }
 
-    /** Partitions that the response omits have no committed offset. */
+    /**
+     * Splits a fetch of committed offsets into one response per partition. A requested partition that the result omits
+     * has no committed offset.
+     */
     private static Map<GroupPartition, Response> responses(Operation committed) {
         Map<String, OptionalLong> returned = committed.offsets();
         Set<String> keys = new LinkedHashSet<>(returned.keySet());
@@ -71,17 +74,17 @@ final class CommittedOffsets implements Detector {
     }
 
     /**
-     * Sweeps over the responses in the order in which their requests began. A commit is a lower bound for all requests
-     * that begin after its end, unless a rewind may have followed it: one that began before a response arrived, and had
-     * not completed when the commit began. A response is a lower bound like a commit.
+     * Finds responses whose offset is too low. A successful commit, or an earlier response, is a lower bound for every
+     * fetch that begins after it has completed. The bound is dropped if a rewind may have taken effect in between, that
+     * is, if the rewind had not completed when the commit began, and began before the fetch ended.
      *
-     * @param proves tests whether a response may serve as a lower bound, so that one wrong response does not cause
-     *     further findings
+     * @param isLowerBound selects the responses that may serve as lower bounds. Excluding a wrong response keeps it from
+     *     causing further findings
      */
     private static Stream<Finding> regressions(
-            GroupPartition partition, List<Commit> commits, List<Response> responses, Predicate<Response> proves) {
+            GroupPartition partition, List<Commit> commits, List<Response> responses, Predicate<Response> isLowerBound) {
         Stream<Commit> returned = responses.stream()
-                .filter(response -> response.offset().isPresent() && proves.test(response))
+                .filter(response -> response.offset().isPresent() && isLowerBound.test(response))
                 .map(response ->
                         new Commit(response.operation(), response.offset().getAsLong()));
         List<Commit> ended = Stream.concat(
@@ -126,7 +129,7 @@ final class CommittedOffsets implements Detector {
         return findings.stream();
     }
 
-    /** Tracks the rewind that ended last, and the latest end of all other rewinds. */
+    /** Tracks the two latest end times of the rewinds, so that a rewind can be compared with all rewinds but itself. */
     private static final class RewindEnds {
         private long last = Long.MIN_VALUE;
         private long lastOfOthers = Long.MIN_VALUE;
@@ -150,7 +153,10 @@ final class CommittedOffsets implements Detector {
         }
     }
 
-    /** Matches responses with an offset that no commit had requested by then. */
+    /**
+     * Returns a predicate for phantom responses: their offset was not requested by any commit that began before the
+     * response arrived.
+     */
     private static Predicate<Response> phantoms(List<Commit> commits) {
         Map<Long, Long> firstInvoked = new HashMap<>();
         commits.stream()

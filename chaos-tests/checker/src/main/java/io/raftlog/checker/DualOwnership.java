@@ -84,7 +84,10 @@ final class DualOwnership implements Detector {
         }
     }
 
-    /** Finds overlapping tenures. Compares each tenure with the earlier tenure of another process that ends last. */
+    /**
+     * Finds overlapping tenures. Each tenure is compared with only one of the earlier tenures of other processes: the
+     * one that ends last.
+     */
     private static Stream<Finding> overlaps(Ownership ownership, List<Tenure> tenures) {
         tenures.sort(Comparator.comparingLong(Tenure::from));
         var findings = new ArrayList<Finding>();
@@ -114,7 +117,7 @@ final class DualOwnership implements Detector {
         return Finding.of(
                 DUAL_OWNERSHIP,
                 ownership.partition().toString(),
-                "processes " + one.join.process() + " and " + other.join.process() + " both had it in generation "
+                "processes " + one.join.process() + " and " + other.join.process() + " both owned it in generation "
                         + ownership.generation(),
                 one.join.last(),
                 other.join.last());

@@ -9,9 +9,9 @@ import io.raftlog.history.Operation;
 import java.util.stream.Stream;
 
 /**
- * {@code duplicate}: one value at several offsets of a partition, acknowledged or read. Allowed only for a producer
- * without idempotence ({@code x.idempotent} is false) whose client retried the send ({@code x.retries} is above zero).
- * Runs in linear time.
+ * Detects {@code duplicate}: a value was acknowledged or read at several offsets of a partition. This is allowed only
+ * if the producer is not idempotent ({@code x.idempotent} is false) and retried the send ({@code x.retries} is above
+ * zero). Runs in linear time.
  */
 final class Duplicates implements Detector {
     @Override

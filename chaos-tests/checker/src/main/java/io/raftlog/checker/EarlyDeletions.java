@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * {@code early-deletion}: in a topic without retention ({@code x.retention} is false), a query for the log start offset
- * ({@code begin}) returned an offset that no {@code trim} had requested by then. The other detectors accept the loss of
- * any record below the log start offset. Runs in O(n log n).
+ * Detects {@code early-deletion}: the log start offset of a topic without retention ({@code x.retention} is false) is
+ * higher than any {@code trim} had requested. The offset is observed by {@code begin} operations. This check is needed
+ * because the other detectors accept the loss of any record below the log start offset. Runs in O(n log n).
  */
 final class EarlyDeletions implements Detector {
     @Override

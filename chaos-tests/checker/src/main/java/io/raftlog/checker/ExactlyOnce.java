@@ -27,20 +27,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exactly-once processing: an input has the output of exactly one transaction if its offset was committed, and none
- * otherwise. Runs in linear time.
+ * Checks exactly-once processing. If the offset of an input record was committed, exactly one transaction must have
+ * written output for that record. Otherwise there must be no output. Runs in linear time.
  *
  * <ul>
- *   <li>{@code eos-dup}: the final scan has the outputs of several transactions
- *   <li>{@code eos-loss}: the final scan has no output, although the input was committed
+ *   <li>{@code eos-dup}: the final scan contains output of several transactions for one input
+ *   <li>{@code eos-loss}: the final scan contains no output for a committed input
  *   <li>{@code torn-txn}: the final scan has an output, although a {@code committed} operation after the scan shows
  *       that the input is not committed
  * </ul>
  *
- * <p>Only transactions with {@code x.from} are checked; that detail names the input of each send as
- * {@code [key,offset]}. An input counts as committed if a successful transaction polled it and has a later offset in
- * {@code x.commit}, or if the last {@code committed} operation of the group {@code x.g} returned a later offset. So the
- * check also works if a client does not know the outcome of its transaction.
+ * <p>Only transactions with {@code x.from}, which lists the input of each send as {@code [key,offset]}, are checked. An
+ * input counts as committed if a successful transaction polled it and committed a higher offset ({@code x.commit}). It
+ * also counts as committed if the last {@code committed} operation of the group {@code x.g} returned a higher offset,
+ * which covers transactions with an unknown outcome.
  */
 final class ExactlyOnce implements Detector {
     private record Input(GroupPartition from, long offset) {}
@@ -125,7 +125,7 @@ final class ExactlyOnce implements Detector {
         return new GroupPartition(operation.text("g").orElse(""), key);
     }
 
-    /** The last successful {@code committed} for each partition. */
+    /** Returns the last successful {@code committed} operation for each group and partition. */
     private static Map<GroupPartition, Operation> lastCommitted(Facts facts) {
         Map<GroupPartition, Operation> responses = new HashMap<>();
         for (Operation committed : facts.operations("committed")) {

@@ -8,8 +8,8 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param place the partition, group or topic, or another subject
- * @param what a sentence with the values, offsets and events
+ * @param place the subject of the finding, such as a partition, a group or a topic
+ * @param what a description of the finding, with the values and offsets involved
  * @param events the events that prove the anomaly
  */
 public record Finding(Anomaly anomaly, String place, String what, List<Event> events) {

@@ -28,7 +28,7 @@ final class Graph {
         to[edges++] = b;
     }
 
-    /** A copy with room for more nodes. */
+    /** Returns a copy of this graph that has {@code newSize} nodes. */
     Graph copy(int newSize) {
         Graph copy = new Graph(newSize);
         copy.from = from.clone();
@@ -37,7 +37,10 @@ final class Graph {
         return copy;
     }
 
-    /** The strongly connected components with two or more nodes. Linear (Tarjan's algorithm), without recursion. */
+    /**
+     * Returns the strongly connected components with two or more nodes. Uses an iterative form of Tarjan's algorithm,
+     * which runs in linear time.
+     */
     List<List<Integer>> cycles() {
         return new Search().run();
     }

@@ -25,11 +25,12 @@ import java.util.stream.Stream;
 
 /**
  * {@code group-skip}: the group of {@code group_check} has committed past a record that was never delivered to any of
- * its members. Only for groups that commit after processing. Runs in linear time.
+ * its members. The check is valid only for groups that commit after processing. Runs in linear time.
  *
- * <p>The group's final offset is the last result of {@code committed}, or else the highest successful commit. A record
- * counts as delivered if a poll with any outcome returned it to a process that acted as a member of the group, or that
- * names the group in {@code x.g}. If there is no such process, all polls count.
+ * <p>The group's final offset is the result of the last {@code committed} operation or, without one, the highest
+ * successful commit. A record counts as delivered if any poll of a group member returned it, whatever the poll's
+ * outcome. A member is a process with an operation that names the group in {@code x.g}. If the history has no polls of
+ * members, all polls count.
  */
 final class GroupSkips implements Detector {
     @Override

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@code phantom}: the value was never sent to this partition, or its checksum is wrong
- *   <li>{@code aborted-read}: all sends of the value definitely failed. This is also reported if a client mistakes an
- *       unknown outcome for a failure
+ *   <li>{@code aborted-read}: all sends of the value definitely failed. A client that reports an unknown outcome as a
+ *       failure causes this anomaly too
  *   <li>{@code future-read}: the first read of the value completed before its first send began. This is impossible, so
  *       the recorder or its clock is broken
  * </ul>

@@ -40,7 +40,10 @@ final class InconsistentOffsets implements Detector {
         return findings.stream();
     }
 
-    /** Describes the conflict at one offset. A value is placed only once per offset, so all these values differ. */
+    /**
+     * Describes the conflict at one offset. The placements have different values, because a value is recorded at most
+     * once per offset.
+     */
     private static Finding finding(String key, List<RecordPlacement> sameOffset) {
         List<Trace> traces = sameOffset.stream()
                 .map(RecordPlacement::trace)

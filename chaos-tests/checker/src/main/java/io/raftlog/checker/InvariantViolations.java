@@ -3,7 +3,10 @@ package io.raftlog.checker;
 import java.util.List;
 import java.util.Optional;
 
-/** Texts that programs print after a violated invariant, as opposed to errors of disks, networks or callers. */
+/**
+ * Recognizes log output that indicates a bug, such as a failed assertion, as opposed to an I/O error or an invalid
+ * request.
+ */
 public final class InvariantViolations {
     private static final List<String> MARKERS = List.of(
             "IllegalStateException",

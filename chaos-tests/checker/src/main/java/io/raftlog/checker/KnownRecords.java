@@ -15,22 +15,24 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * When the records of a partition became known to a client: by an acknowledgement, or by a read. Each query takes
- * logarithmic time.
+ * An index of the times at which clients first observed the records of a partition, through an acknowledgement or a
+ * read. Each query takes logarithmic time.
  *
  * <p>Filled by {@link #of}, then only read.
  */
 final class KnownRecords {
-    /** A client learned of a record. */
+    /** An event in which a client observed the record at an offset. */
     record Observation(String key, long offset, Event event) {}
 
     static final KnownRecords NONE = new KnownRecords();
 
-    /** The first observation of each new highest offset, by offset and by time. */
+    /** The observations that raised the highest known offset, keyed by offset. {@code byTime} has them by time. */
     private final TreeMap<Long, Observation> highest = new TreeMap<>();
 
     private final TreeMap<Long, Observation> byTime = new TreeMap<>();
-    /** Maps the start time of a send to the record that became known first among those sent at that time or later. */
+    /**
+     * Maps the start time of each send to the earliest acknowledgement of any send that started at or after that time.
+     */
     private final TreeMap<Long, Observation> bySend = new TreeMap<>();
 
     private KnownRecords() {}
@@ -40,7 +42,7 @@ final class KnownRecords {
         var observations = new ArrayList<Observation>();
         Map<String, KnownRecords> known = new HashMap<>();
         List<Operation> operations = facts.operations();
-        // Backward, so that later sends are processed first.
+        // Iterate in reverse, because sent() requires that all later sends have been added already.
         for (int n = operations.size() - 1; n >= 0; n--) {
             Operation operation = operations.get(n);
             if (operation.isOk() && operation.is("send")) {
@@ -84,12 +86,12 @@ final class KnownRecords {
         }
     }
 
-    /** The first event that showed a record after this offset. */
+    /** Returns the earliest observation of a record above {@code offset}. */
     Optional<Observation> firstAbove(long offset) {
         return Optional.ofNullable(highest.higherEntry(offset)).map(Map.Entry::getValue);
     }
 
-    /** Of the records sent after this time, returns the one that became known first. */
+    /** Returns the earliest acknowledgement of any send that started after {@code time}. */
     Optional<Observation> sentAfter(long time) {
         return Optional.ofNullable(bySend.higherEntry(time)).map(Map.Entry::getValue);
     }

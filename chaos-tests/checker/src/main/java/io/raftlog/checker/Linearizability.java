@@ -16,17 +16,17 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Checks that each partition is linearizable. A send that is ordered before an operation which completed before the
- * send began is a {@code realtime-inversion}; an end offset query ({@code end}) with that fault is a
- * {@code stale-end-offset}. No search is needed, because values are unique and offsets are totally ordered: an append
- * at offset o gets position 2o + 1, and an end offset e gets position 2e. Sends in transactions are ignored, because
- * their commit determines their order. Runs in O(n log n).
+ * Checks that each partition is linearizable. An operation must not be ordered before another one that had completed
+ * before it began. A violation is reported as {@code realtime-inversion} for a send, and as {@code stale-end-offset}
+ * for an end offset query ({@code end}). No search is needed, because the offsets define the order: an append at offset
+ * o has position 2o + 1, and an end offset e has position 2e. Transactional sends are ignored, because their commit
+ * determines their order. Runs in O(n log n).
  *
  * <p>A send with an unknown outcome is placed at the offset at which its value was read. It must follow the operations
  * that completed before it began, but does not constrain later operations.
  */
 final class Linearizability implements Detector {
-    /** Higher offsets would overflow the position; no log has them. */
+    /** Offsets are capped at this value so that computing the position cannot overflow. No real log reaches it. */
     private static final long MAX_OFFSET = Long.MAX_VALUE / 2 - 1;
 
     @Override

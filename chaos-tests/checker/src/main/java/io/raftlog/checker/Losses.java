@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds records that were lost. Runs in linear time. Offsets below the start of the log are ignored, because those
- * records may have been deleted. Compacted partitions are left to {@link CompactedKeys}.
+ * records may have been deleted. Compacted partitions are checked by {@link CompactedKeys}.
  *
  * <ul>
  *   <li>{@code lost-acked}: a record was acknowledged before the final scan began, but is not in the scan
@@ -81,8 +81,8 @@ final class Losses implements Detector {
         }
         long start = partition.scan().map(Scan::start).orElse(settings.logStart(partition.key()));
         return partition.traces().stream()
-                // An unread value has an offset if it was acknowledged, or if a read of another value proves that its
-                // operation happened.
+                // A value that was never read has a known offset only if it was acknowledged, or if another value of
+                // the same operation was read.
                 .filter(trace -> trace.offsetCount() > 0 && trace.firstReader().isEmpty())
                 .filter(trace -> trace.lastOffset().orElseThrow() <= highestRead.getAsLong())
                 .filter(trace -> !isBelow(trace, start))

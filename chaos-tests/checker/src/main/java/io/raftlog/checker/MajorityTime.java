@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * <p>Immutable.
  */
 final class MajorityTime {
-    /** Start and end of the times without a majority. */
+    /** Maps the start time of each period without a majority to its end time. */
     private final TreeMap<Long, Long> outages = new TreeMap<>();
 
     MajorityTime(List<Event> events) {
@@ -34,7 +34,10 @@ final class MajorityTime {
         }
     }
 
-    /** The longest time with a majority between these two moments. */
+    /**
+     * Returns the length of the longest uninterrupted period with a healthy majority between {@code from} and
+     * {@code to}.
+     */
     long longest(long from, long to) {
         long longest = 0;
         long begin = from;

@@ -14,10 +14,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * {@code poll-skip} and {@code nonmonotonic-poll}: a poll does not continue after the last record of the previous
- * successful poll of the process, under the same assignment. After a poll that failed or has an unknown outcome, the
- * next one must continue from the same position. Not checked if a group assigns the partitions (other detectors do
- * that), nor for partitions in {@code x.rebalance}. Takes logarithmic time for each partition of each poll.
+ * Detects {@code poll-skip} and {@code nonmonotonic-poll}: a poll does not continue right after the last record of the
+ * process's previous successful poll, although the assignment is unchanged. A poll that failed or has an unknown
+ * outcome does not move the position. Members of consumer groups, which other detectors cover, and partitions in
+ * {@code x.rebalance} are not checked. Takes logarithmic time for each partition of each poll.
  */
 final class OrderBetweenPolls implements Detector {
     @Override
@@ -26,7 +26,8 @@ final class OrderBetweenPolls implements Detector {
         var positions = new ReadPositions();
         for (Operation operation : facts.operations()) {
             positions.update(operation);
-            // Also forget rebalanced partitions that returned no records: other members may have read them meanwhile.
+            // Forget the position of every rebalanced partition, even if this poll returned no records for it, because
+            // another member may have consumed it in the meantime.
             List<?> rebalanced = operation.source("rebalance").list("rebalance");
             rebalanced.forEach(key -> positions.forget(operation, key.toString()));
             if (operation.isOk() && (operation.is("poll") || operation.is("txn"))) {

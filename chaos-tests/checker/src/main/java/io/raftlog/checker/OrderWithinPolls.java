@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * {@code int-poll-skip} and {@code int-nonmonotonic-poll}: consecutive records of one poll, with any outcome, that skip
- * records or go back. Allowed for partitions in the operation's {@code x.rebalance}, which were assigned or revoked
- * meanwhile. Takes logarithmic time for each record.
+ * Detects {@code int-poll-skip} and {@code int-nonmonotonic-poll}: within one poll, records are skipped or out of
+ * order. Polls with any outcome are checked. Partitions that were assigned or revoked during the poll
+ * ({@code x.rebalance}) are exempt. Takes logarithmic time for each record.
  */
 final class OrderWithinPolls implements Detector {
     @Override

@@ -16,13 +16,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * {@code overtaken-send}: one leader appended an earlier and a later request of one connection ({@code x.conn}), but
- * not a request between them. A producer without idempotence sends that one again, and it is appended after the later
- * one. Takes time proportional to the sends times the leader epochs.
+ * Detects {@code overtaken-send}: of three requests on one connection ({@code x.conn}), the same leader appended the
+ * first and the third, but not the second. A non-idempotent producer would retry the second request, which would
+ * reorder its records. Takes time proportional to the number of sends times the number of leader epochs.
  *
- * <p>Faults reorder the records of such a producer in any cluster, so these are allowed: a request on another
- * connection, a change of the leader epoch between the two appends ({@code x.epochs} of the final scan), and a refusal
- * with {@code STORAGE_FULL}.
+ * <p>Faults reorder the records of a non-idempotent producer in any cluster. A missing request is therefore allowed if
+ * the later request used another connection, if the leader epoch changed between the two appends ({@code x.epochs} of
+ * the final scan), or if the request was rejected with {@code STORAGE_FULL}.
  */
 final class OvertakenSends implements Detector {
     private record Pipeline(long connection, String key) {}
@@ -57,7 +57,9 @@ final class OvertakenSends implements Detector {
         return findings.stream();
     }
 
-    /** False if the scan does not record where its epochs begin. */
+    /**
+     * Returns whether both offsets are in the same leader epoch. Returns false if the scan has no epoch information.
+     */
     private static boolean inOneEpoch(Scan scan, String key, long earlier, long later) {
         return scan.operation().source("epochs").object("epochs").get(key) instanceof List<?> starts
                 && starts.stream()

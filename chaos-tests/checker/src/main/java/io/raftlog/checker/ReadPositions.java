@@ -48,7 +48,7 @@ final class ReadPositions {
         reader.inGroup = inGroup;
     }
 
-    /** The position of the operation's process in a partition; empty if it has not read any of it yet. */
+    /** Returns the position of the operation's process in a partition, or empty if the position is unknown. */
     Optional<Position> position(Operation operation, String key) {
         return Optional.ofNullable(reader(operation).positions.get(key));
     }
@@ -58,7 +58,9 @@ final class ReadPositions {
         return reader(operation).positions;
     }
 
-    /** Sets the position after this record, unless a group assigns the partitions. */
+    /**
+     * Records {@code last} as the last record that the process has read. Does nothing for a member of a consumer group.
+     */
     void advance(Operation poll, String key, Read last) {
         Reader reader = reader(poll);
         if (!reader.inGroup) {

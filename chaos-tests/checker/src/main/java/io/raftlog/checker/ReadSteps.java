@@ -5,11 +5,11 @@ import io.raftlog.history.Read;
 import java.util.OptionalInt;
 
 /**
- * Classifies the step of a reader from one record of a partition to the next, in the partition's order.
+ * Classifies the transition between two records that a consumer read consecutively from one partition.
  *
- * <p>A step skips records if the index in the partition's order grows by more than one. It goes back if the first
- * offset of the new value is not above the previous offset. So reading the second copy of a duplicated value counts as
- * going back, and the record after that copy does not count as a skip.
+ * <p>The transition is a skip if the index in the partition's {@code OffsetOrder} grows by more than one. It is a step
+ * back if the first occurrence of the second value is not after the first record. Reading the second copy of a
+ * duplicated value is therefore a step back, and the record after that copy is not a skip.
  */
 final class ReadSteps {
 
@@ -36,7 +36,7 @@ final class ReadSteps {
     }
 
     private static int first(PartitionFacts partition, Read read, int index) {
-        // A fast path, because looking up millions of values takes long, and nearly all have only one offset.
+        // Skip the lookup if the partition has no duplicates, because looking up millions of values is slow.
         return partition.isRepeating()
                 ? partition
                         .trace(read.value())

@@ -22,9 +22,10 @@ final class RealTimeSweep {
     private RealTimeSweep() {}
 
     /**
-     * For each effect in {@code later}, finds the highest effect in {@code earlier} that completed before it began, and
-     * reports the pair if the earlier effect has the higher position. An operation that ends at the moment when another
-     * begins is concurrent with it. An operation that never ended, or has an unknown outcome, precedes no other.
+     * Reports each effect in {@code later} that is positioned below an effect in {@code earlier} which completed before
+     * it began. The listener receives the highest such earlier effect, and the later one. An operation that ends at the
+     * same time as another begins is concurrent with it. An operation that never ended, or has an unknown outcome,
+     * precedes no other.
      */
     static void inversions(List<Effect> earlier, List<Effect> later, BiConsumer<Effect, Effect> listener) {
         var ends = new ArrayList<>(earlier);

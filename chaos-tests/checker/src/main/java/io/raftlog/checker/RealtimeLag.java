@@ -17,17 +17,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code realtime-lag}: a poll returned nothing of a partition, although a record after the process's position had been
- * known for longer than {@code lag_bound} when the poll began. Checked only after the last fault, and only if the bound
- * is set. Takes logarithmic time for each partition that a poll's process reads.
+ * Detects {@code realtime-lag}: a poll returned no records for a partition, although a record beyond the consumer's
+ * position had been observed more than {@code lag_bound} before the poll began. Polls are checked only after the last
+ * fault, and only if the bound is set. Takes logarithmic time per poll and assigned partition.
  *
  * <ul>
- *   <li>a poll that returned no records at all always counts, because it had no reason to omit the partition
- *   <li>a poll that returned records of other partitions may have been full, or early. It counts only if the process
- *       has been polling for longer than the bound since the record was known, and each of these polls returned
- *       everything that was known elsewhere when it began
- *   <li>the start position of a newly assigned partition is unknown; but if the process has polled for the bound and
- *       found nothing, its position is before everything that is sent later
+ *   <li>A poll that returned no records at all is always checked, because it had no reason to omit the partition.
+ *   <li>A poll that returned records of other partitions may have reached its size limit, or returned early. It is
+ *       reported only if the process has polled for longer than the bound since the record was observed, and each of
+ *       these polls was caught up in the partitions that it returned.
+ *   <li>The start position in a newly assigned partition is unknown. Once the process has polled for longer than the
+ *       bound, it is assumed to have a position, and must receive all records that are sent afterwards.
  * </ul>
  */
 final class RealtimeLag implements Detector {
@@ -38,7 +38,7 @@ final class RealtimeLag implements Detector {
                 : new Sweep(facts, settings.lagBound().getAsLong()).findings();
     }
 
-    /** The state of a process besides its positions. */
+    /** The polling state of one process. Its positions are kept in {@link ReadPositions}. */
     private static final class Reader {
         /** The start times of the process's latest complete polls (see {@code isComplete}). */
         final List<Long> completePolls = new ArrayList<>();
@@ -66,7 +66,7 @@ final class RealtimeLag implements Detector {
         }
     }
 
-    /** Confined to one thread. */
+    /** One pass over the operations that collects the findings. Confined to one thread. */
     private static final class Sweep {
         private final Facts facts;
         private final long bound;
@@ -96,7 +96,7 @@ final class RealtimeLag implements Detector {
             rebalanced.forEach(key -> forget(operation, reader, key.toString()));
             if (operation.is("poll") || operation.is("txn")) {
                 if (!operation.isOk() || !rebalanced.isEmpty()) {
-                    // The position is now unknown, and so is what a poll should return.
+                    // A failed poll or a rebalance makes the position unknown, so earlier polls no longer show a lag.
                     reader.completePolls.clear();
                 }
                 if (operation.isOk()) {

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Reports {@code inconsistent-offsets} if two replicas have different records at one offset. Each node's files are read
- * by a {@code dump} operation. Dumps are compared only with each other, so they may hold CRCs instead of records. Runs
- * in linear time.
+ * Reports {@code inconsistent-offsets} if two replicas have different records at one offset. A {@code dump} operation
+ * lists the records in one node's files. Dumps are compared only with each other, so they may hold CRCs instead of
+ * records. Runs in linear time.
  */
 final class ReplicaDumps implements Detector {
     private record Place(String key, long offset) {}

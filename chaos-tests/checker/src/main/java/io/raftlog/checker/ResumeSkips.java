@@ -17,14 +17,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * {@code resume-skip}: a group that resumed from its committed offset skipped a record that still existed. Only groups
- * of one member are checked, whose commits carry the member's position, and its {@code auto.offset.reset} in
- * {@code x.reset}. Runs in O(n log n).
+ * Detects {@code resume-skip}: a consumer group that resumed from its committed offset skipped a record that still
+ * existed. The check applies to single-member groups that commit their position and record their
+ * {@code auto.offset.reset} in {@code x.reset}. Runs in O(n log n).
  *
- * <p>The log start offset only grows, so the first query for it ({@code begin}) after a commit shows which records may
- * have been deleted when the member took that position. Those records may be skipped. With {@code latest} all records
- * may be skipped, but only if the group had no committed offset, or one below the log start offset. A commit that no
- * {@code begin} follows is not checked.
+ * <p>A member may skip deleted records. The log start offset never decreases, so the first query for it ({@code begin})
+ * after a commit is an upper bound for the records that were deleted at the time of the commit. A commit without a
+ * later query is not checked. With {@code latest}, the member may skip any record if the group had no committed offset,
+ * or one below the log start offset.
  */
 final class ResumeSkips implements Detector {
     private static final long NO_OFFSET = -1;

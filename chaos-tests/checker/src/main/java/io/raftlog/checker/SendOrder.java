@@ -22,14 +22,15 @@ import java.util.stream.Stream;
  * except for sorting the operations of pipelined producers.
  *
  * <ul>
- *   <li>{@code int-nonmonotonic-send}: a later send of one operation lies at or before an earlier one
- *   <li>{@code nonmonotonic-send}: a later send of one producer lies before an earlier one, in the same operation or
- *       not
+ *   <li>{@code int-nonmonotonic-send}: within one operation, a later send has the same offset as an earlier send, or a
+ *       lower one
+ *   <li>{@code nonmonotonic-send}: a later send of a producer has a lower offset than an earlier send, in the same or
+ *       another operation
  * </ul>
  *
- * <p>A producer is a process, or all processes with one {@code x.pid}, in the order of {@code x.prog}. Failed sends are
- * ignored; those with an unknown outcome count where they were read. Records of other producers between two sends are
- * normal, in transactions too.
+ * <p>A producer is a single process, or all processes that share an {@code x.pid}, ordered by {@code x.prog}. Failed
+ * sends are ignored. A send with an unknown outcome is placed at the offset where its value was read. Records of other
+ * producers may be interleaved, even within a transaction.
  */
 final class SendOrder implements Detector {
     /**

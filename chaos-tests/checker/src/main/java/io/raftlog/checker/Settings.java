@@ -23,13 +23,16 @@ import java.util.function.BiFunction;
  *     offsets
  * @param gapless {@code gapless}: whether every offset of a partition without transactions has a record
  * @param logStart {@code log_start}: the first offset of partitions that are not in {@code logStarts}
- * @param logStarts the first offset by partition: {@code log_start} as an object
+ * @param logStarts the first offset of individual partitions, if {@code log_start} is given as a JSON object
  * @param knownErrors {@code known_errors}: errors that clients may get; any other {@code err} is an anomaly
- * @param unavailableErrors {@code unavailable_errors}: errors that mean that the cluster could not accept a send at
- *     that time; after any other error, the send itself was invalid
- * @param lagBound {@code lag_bound}: how long after the last fault polls may miss a record; empty: unlimited
- * @param returnWithin {@code return_within}: how long an operation may take after the last fault; empty: {@code maxGap}
- * @param stallBound {@code stall_bound}: how long a replica may apply nothing while its group commits
+ * @param unavailableErrors {@code unavailable_errors}: errors that indicate an unavailable cluster, as opposed to an
+ *     invalid request
+ * @param lagBound {@code lag_bound}: how long a record may remain invisible to polls after the last fault; unlimited if
+ *     empty
+ * @param returnWithin {@code return_within}: how long an operation may take after the last fault; defaults to
+ *     {@code maxGap}
+ * @param stallBound {@code stall_bound}: how long a replica may go without applying an entry while its Raft group
+ *     commits entries
  */
 public record Settings(
         OptionalLong maxGap,
@@ -74,7 +77,7 @@ public record Settings(
     }
 
     /**
-     * Parses a JSON object with the names above.
+     * Parses settings from a JSON object. The field names are listed in the documentation of this record.
      *
      * @throws IllegalArgumentException if the settings are invalid; the message says why
      */

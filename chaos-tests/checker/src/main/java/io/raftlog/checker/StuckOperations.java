@@ -10,9 +10,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * {@code stuck}: an operation never returned, although the history continues for longer than {@code return_within} (by
- * default {@code max_gap}) after both the start of the operation and the last fault. An operation is ignored if its
- * process began another one, because then the recorder merely missed its end. Runs in O(n log n).
+ * Detects {@code stuck}: an operation never returned. It is reported if the history continues for longer than
+ * {@code return_within} (by default {@code max_gap}) after the operation began and after the last fault. An operation
+ * is ignored if its process began another one, because then the recorder only missed its completion. Runs in O(n log
+ * n).
  */
 final class StuckOperations implements Detector {
     @Override

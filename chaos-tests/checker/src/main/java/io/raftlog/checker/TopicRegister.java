@@ -12,11 +12,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Models a topic's name as a register that is empty or holds the id of the current topic, and searches an order of the
- * operations that explains all results (the algorithm of Wing and Gong, with Lowe's memoization). {@code create} needs
- * an empty register, {@code delete} a filled one, {@code describe} reads it. Operations with an unknown outcome may
- * happen at any time after they began, or never. Exponential in the worst case: it gives up after a fixed number of
- * states.
+ * Checks that the operations on one topic name are linearizable. The name is modelled as a register that is empty or
+ * holds the id of the current topic: {@code create} requires an empty register, {@code delete} requires a non-empty
+ * one, and {@code describe} reads it. An operation with an unknown outcome may take effect at any time after it began,
+ * or never. The search is the algorithm of Wing and Gong with Lowe's memoization. It is exponential in the worst case,
+ * so it gives up after a fixed number of states.
  *
  * <p>Confined to one thread.
  */
@@ -24,7 +24,7 @@ final class TopicRegister {
     /** The search is skipped, and the result undecided, if a name has more operations than this. */
     static final int MAX_OPERATIONS = 300;
 
-    /** A search of this size takes seconds, and some tens of megabytes. */
+    /** The search gives up after visiting this many states, which takes seconds and some tens of megabytes. */
     private static final int MAX_STATES = 300_000;
 
     enum Result {
@@ -48,7 +48,7 @@ final class TopicRegister {
     /** The operations that are linearized so far, and the content of the register after them. */
     private record State(BitSet done, Optional<String> id) {}
 
-    /** Stands for an id that no response contained. */
+    /** The placeholder id of a topic that was created with an unknown outcome and never observed. */
     private static final String UNKNOWN_ID = "(an unknown id)";
 
     private final List<Step> steps;
@@ -92,7 +92,7 @@ final class TopicRegister {
         }
         long firstEnd = firstEnd(state.done());
         if (firstEnd == Long.MAX_VALUE) {
-            // Everything that must happen has happened.
+            // All successful operations are linearized. The remaining ones need not have taken effect.
             return true;
         }
         for (int n = state.done().nextClearBit(0);

@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * {@code metadata-nonlinearizable}: no order of the operations on a topic's name explains their results. Failed
- * operations did not happen, and a description with an unknown outcome says nothing. If the search for a name gives up,
- * the verdict is undecided.
+ * Detects {@code metadata-nonlinearizable}: no order of the operations on a topic name is consistent with their
+ * results. Failed operations, and {@code describe} operations with an unknown outcome, are ignored. If the search for a
+ * name gives up, the verdict is undecided.
  */
 final class TopicRegisters {
     /** The findings, and the names for which the search gave up. */
@@ -50,7 +50,10 @@ final class TopicRegisters {
         return names;
     }
 
-    /** The topics of the response, else those of the request. An id may also be in {@code x.id}. */
+    /**
+     * Returns the topic ids by name from the request and the response, which takes precedence. A missing id defaults to
+     * {@code x.id}.
+     */
     private static Map<String, Optional<String>> topics(Operation operation) {
         Map<String, Optional<String>> topics = new TreeMap<>();
         if (operation.request() instanceof EventPayload.Topics request) {

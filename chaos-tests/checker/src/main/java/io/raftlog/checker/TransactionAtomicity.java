@@ -66,7 +66,8 @@ final class TransactionAtomicity implements Detector {
         if (trace.isInFinal()) {
             return Visibility.VISIBLE;
         }
-        // The record may have been deleted if it is below the log start, or if its offset is unknown.
+        // A missing record may have been deleted if its offset is below the log start offset. If its offset is unknown,
+        // any deletion may have removed it.
         OptionalLong offset = trace.lastOffset();
         boolean deleted = offset.isPresent()
                 ? offset.getAsLong() < scan.get().start()

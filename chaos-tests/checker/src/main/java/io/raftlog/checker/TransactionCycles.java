@@ -26,8 +26,8 @@ import java.util.stream.Stream;
  * is reported once, under the first of these names that applies. Write cycles (G0) are allowed, so the graph has no
  * write-write edges. Runs in time linear in the edges, and in O(n log n) for real-time order.
  *
- * <p>A transaction that reads its own writes, and a read before the send, have detectors of their own and create no
- * edges.
+ * <p>Reads of a transaction's own writes, and reads that precede the send, create no edges. Other detectors report
+ * them.
  */
 final class TransactionCycles implements Detector {
     @Override
@@ -86,8 +86,9 @@ final class TransactionCycles implements Detector {
     }
 
     /**
-     * Represents real-time order with a linear number of edges. Each finished transaction has an edge to a moment after
-     * its end, the moments form a chain, and the last moment before a transaction began has an edge to it.
+     * Returns a copy of the graph with real-time order added. To keep the number of edges linear, each end time of a
+     * transaction becomes an extra node, and these nodes form a chain. A transaction has an edge to its end time, and
+     * an edge from the last end time before its start.
      */
     private static Graph realTime(Graph reads, List<Operation> transactions) {
         int size = transactions.size();
@@ -103,7 +104,7 @@ final class TransactionCycles implements Detector {
                 graph.edge(size + moment - 1, size + moment);
             }
         }
-        // Transactions are sorted by their start.
+        // The transactions are sorted by start time, so this index only moves forward.
         int completed = 0;
         for (int n = 0; n < size; n++) {
             while (completed < ended.size()

@@ -23,19 +23,19 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@code unclassified-error}: a completion whose {@code x.err} is none of the {@code known_errors}
- *   <li>{@code server-assert}: a nemesis event {@code log}, with lines of a node's log, that contains a broken
- *       invariant, or has level {@code ERROR} ({@code x}: node, file, line, level). Lines that faults explain must not
- *       be recorded
- *   <li>{@code zombie-replica}: a nemesis event {@code status} ({@code x}: node, replica, healthy, state, applied,
- *       committed) of a node that reports itself healthy while the replica is not {@code RUNNING}, or applies nothing
- *       for {@code stall_bound} although its group commits
+ *   <li>{@code server-assert}: a node's log reports a broken invariant, or has a line at level {@code ERROR}. The lines
+ *       are recorded as a nemesis event {@code log} ({@code x}: node, file, line, level). The recorder must omit lines
+ *       that an injected fault explains
+ *   <li>{@code zombie-replica}: a node reports itself healthy, but one of its replicas is not {@code RUNNING}, or has
+ *       applied no entry for {@code stall_bound} while its Raft group committed entries. The state is recorded as a
+ *       nemesis event {@code status} ({@code x}: node, replica, healthy, state, applied, committed)
  * </ul>
  */
 final class UnexpectedErrors implements Detector {
 
     private static final int MAX_LINE_LENGTH = 400;
 
-    /** A finding quotes the message and the exception. */
+    /** The number of log lines that a finding quotes: the message and the exception. */
     private static final int MAX_LINES = 2;
 
     @Override
@@ -95,8 +95,8 @@ final class UnexpectedErrors implements Detector {
     }
 
     /**
-     * Detects a zombie replica. {@code stalledSince} holds, for each replica, the first status since which the replica
-     * has applied nothing although there were committed entries.
+     * Detects a zombie replica. {@code stalledSince} maps each replica to the first status event that reported its
+     * current applied index.
      */
     private static Optional<Finding> zombie(Event status, Map<String, Event> stalledSince, long bound) {
         Details now = status.details();

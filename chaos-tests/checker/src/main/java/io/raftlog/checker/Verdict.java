@@ -8,8 +8,9 @@ import java.util.List;
  * <p>Immutable.
  *
  * @param cases the anomalies, root causes first
- * @param undecided what could not be checked, and why
- * @param unseen the number of acknowledged values that were never read: not an anomaly, but a hint at poor coverage
+ * @param undecided a description of each check that could not be completed
+ * @param unseen the number of acknowledged values that were never read. They are not an anomaly, but indicate poor
+ *     coverage
  */
 public record Verdict(List<Case> cases, List<String> undecided, long unseen) {
     /** The maximum number of examples per anomaly. */
@@ -33,7 +34,9 @@ public record Verdict(List<Case> cases, List<String> undecided, long unseen) {
         undecided = List.copyOf(undecided);
     }
 
-    /** A history is never valid if something is undecided. */
+    /**
+     * Returns the overall result. Without anomalies it is {@code UNKNOWN} if a check was undecided, else {@code VALID}.
+     */
     public Outcome outcome() {
         if (!cases.isEmpty()) {
             return Outcome.INVALID;

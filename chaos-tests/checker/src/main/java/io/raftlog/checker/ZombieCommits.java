@@ -17,10 +17,10 @@ import java.util.stream.Stream;
  * as positions for {@link RealTimeSweep}. Runs in O(n log n).
  *
  * <ul>
- *   <li>a commit with {@code x.gen}, in a group whose members change generations together: another member had joined a
- *       later generation
- *   <li>a commit with {@code x.memberEpoch}, in a group whose members change generations separately: a member with a
- *       later generation had been assigned the same partition. A later generation alone proves nothing
+ *   <li>If all members of the group share one generation, a commit has {@code x.gen}. It is a zombie commit if another
+ *       member had joined a later generation.
+ *   <li>If each member has its own epoch, a commit has {@code x.memberEpoch}. It is a zombie commit only if the same
+ *       partition had been assigned to a member with a later epoch.
  * </ul>
  */
 final class ZombieCommits implements Detector {
@@ -62,7 +62,7 @@ final class ZombieCommits implements Detector {
         return groups;
     }
 
-    /** @param detail the name of the detail with the generation */
+    /** @param detail the name of the event detail that holds the generation */
     private static Map<GroupPartition, List<Effect>> byPartition(List<Operation> operations, String detail) {
         Map<GroupPartition, List<Effect>> partitions = new TreeMap<>();
         for (Operation operation : operations) {

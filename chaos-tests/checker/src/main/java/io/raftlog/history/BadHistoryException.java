@@ -1,6 +1,6 @@
 package io.raftlog.history;
 
-/** The input is not a history. The message has the line and column, and what was expected there. */
+/** Thrown if the input is not a valid history. The message gives the line, the column and what was expected there. */
 public final class BadHistoryException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

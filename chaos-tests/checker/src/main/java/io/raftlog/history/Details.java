@@ -70,7 +70,7 @@ public final class Details {
         return index(name) >= 0;
     }
 
-    /** A string, or a number as text. */
+    /** Returns the detail with this name as text, or empty if it is neither a string nor a number. */
     public Optional<String> text(String name) {
         Object field = field(name);
         return field instanceof String || field instanceof Number ? Optional.of(field.toString()) : Optional.empty();
@@ -108,7 +108,7 @@ public final class Details {
         return -1;
     }
 
-    /** A new map that the caller may change. */
+    /** Returns the details by name, in a new mutable map. */
     Map<String, @Nullable Object> fields() {
         var byName = new LinkedHashMap<String, @Nullable Object>();
         for (int index = 0; index < fields.length; index += 2) {

@@ -8,7 +8,7 @@ import java.util.Objects;
  * @param index the event's number, which increases through the history
  * @param time the time on the recorder's monotonic clock, in nanoseconds unless the history uses another unit
  * @param process the client process; -1 for the nemesis
- * @param function the name of the operation, as {@code send}
+ * @param function the name of the operation, such as {@code send}
  */
 public record Event(
         long index, long time, long process, EventType type, String function, EventPayload payload, Details details) {

@@ -56,14 +56,14 @@ public sealed interface EventPayload {
         }
     }
 
-    /** An offset for each partition; empty if there is none. */
+    /** An offset for each partition. The value is empty for a partition without an offset. */
     record Offsets(Map<String, OptionalLong> offsets) implements EventPayload {
         public Offsets {
             offsets = Collections.unmodifiableMap(new LinkedHashMap<>(offsets));
         }
     }
 
-    /** Partitions, by key. */
+    /** A list of partition keys, such as {@code orders/0}. */
     record Keys(List<String> keys) implements EventPayload {
         public Keys {
             keys = List.copyOf(keys);
@@ -77,7 +77,7 @@ public sealed interface EventPayload {
         }
     }
 
-    /** Any JSON. */
+    /** An arbitrary JSON value. */
     record Other(Object json) implements EventPayload {}
 
     /** See {@link #NOTHING}. */

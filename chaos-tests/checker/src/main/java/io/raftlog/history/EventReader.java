@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread.
  */
 final class EventReader {
-    /** The number of the next event, if the text has none. */
+    /** The index to assign to the next event in the short form, which has no index field. */
     private long nextIndex;
 
     private final JsonParser in;
     private final Interner<String> keys = new Interner<>(1_000_000);
-    /** Each value occurs several times: sent, acknowledged and read. */
+    /** Values are interned because each occurs several times: in its send, its acknowledgement and its reads. */
     private final Interner<Value> values = new Interner<>(10_000_000);
 
     private final Interner<String> names = new Interner<>(10_000);
@@ -33,7 +33,7 @@ final class EventReader {
         this.in = in;
     }
 
-    /** The event whose first token is the current one. */
+    /** Reads an event. The parser must be positioned at its first token. */
     Event read() throws IOException {
         Event event = in.currentToken() == JsonToken.START_OBJECT ? readRecorded() : readShort();
         nextIndex = event.index() + 1;
@@ -47,7 +47,10 @@ final class EventReader {
         return readShortRest();
     }
 
-    /** Like {@link #readShort}, with the time as the current token. */
+    /**
+     * Reads the rest of an event in the short form. The parser must be positioned at the time, after the opening
+     * bracket.
+     */
     Event readShortRest() throws IOException {
         long time = integer("t");
         in.nextToken();
@@ -143,7 +146,7 @@ final class EventReader {
         return in.getLongValue();
     }
 
-    /** The payload whose first token is the current one. */
+    /** Reads a payload. The parser must be positioned at its first token. */
     private EventPayload payload(EventType type, String function) throws IOException {
         if (in.currentToken() == JsonToken.VALUE_NULL) {
             return EventPayload.NOTHING;
@@ -242,7 +245,7 @@ final class EventReader {
     private Map<String, OptionalLong> offsets() throws IOException {
         var offsets = new LinkedHashMap<String, OptionalLong>();
         if (in.currentToken() == JsonToken.START_ARRAY) {
-            // A request has only the keys.
+            // A request lists only the partition keys, without offsets.
             keys().forEach(key -> offsets.put(key, OptionalLong.empty()));
             return offsets;
         }
@@ -253,7 +256,7 @@ final class EventReader {
                 offsets.put(key, OptionalLong.empty());
             } else {
                 long offset = offset();
-                // Kafka's clients use -1 for none.
+                // Kafka's clients report a missing offset as -1.
                 offsets.put(key, offset < 0 ? OptionalLong.empty() : OptionalLong.of(offset));
             }
         }
@@ -307,7 +310,7 @@ final class EventReader {
         return switch (in.currentToken()) {
             case VALUE_NULL -> Optional.empty();
             case VALUE_STRING, VALUE_NUMBER_INT -> Optional.of(in.getText());
-            default -> throw bad("expected the id of a topic, a string, an integer or null");
+            default -> throw bad("expected a topic id (a string, an integer or null)");
         };
     }
 

@@ -3,7 +3,7 @@ package io.raftlog.history;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What an event says about its operation. */
+/** The type of an event: the invocation of an operation, its outcome, or a fault. */
 public enum EventType {
     /** The operation is about to begin. */
     INVOKE,
@@ -18,7 +18,7 @@ public enum EventType {
 
     private final String label = name().toLowerCase(Locale.ROOT);
 
-    /** The name in a history. */
+    /** Returns the name of this type as it appears in a history file. */
     public String label() {
         return label;
     }

@@ -21,7 +21,7 @@ public final class EventWriter {
 
     private EventWriter() {}
 
-    /** The recorded form, without a line feed. */
+    /** Formats an event in the recorded form, without a trailing newline. */
     public static String recorded(Event event) {
         return recorded(
                 event.index(),
@@ -29,7 +29,10 @@ public final class EventWriter {
                 fields(event.process(), event.type(), event.function(), event.payload(), event.details()));
     }
 
-    /** The recorded form of {@link #fields}, for callers that learn index and time only after formatting them. */
+    /**
+     * Prepends the index and time to the output of {@link #fields}. This lets a caller format an event before its index
+     * and time are assigned.
+     */
     static String recorded(long index, long time, String fields) {
         return "{\"i\":" + index + ",\"t\":" + time + "," + fields.substring(1);
     }
@@ -53,7 +56,7 @@ public final class EventWriter {
         });
     }
 
-    /** The short form: {@code [t,p,type,f,value,extra]}. Omits the number of the event. */
+    /** Formats an event in the short form {@code [t,p,type,f,value,extra]}, which omits the index. */
     public static String shortForm(Event event) {
         return toJson(out -> {
             out.writeStartArray();

@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events in the order of their times, and their operations.
+ * A list of events sorted by time, and the operations that they form.
  *
  * <p>Immutable.
  */
@@ -59,15 +59,15 @@ public final class History {
     }
 
     /**
-     * Combines events into operations. The events of one process must be added in order; those of different processes
-     * in any order, because they have times.
+     * Combines events into operations. The events of one process must be added in order. Events of different processes
+     * may be interleaved in any way, because {@link #build} sorts them by time.
      *
      * <p>Confined to one thread.
      */
     public static final class Builder {
         private final List<Event> events = new ArrayList<>();
         private final List<Operation> operations = new ArrayList<>();
-        /** For each process the index of its unfinished operation. */
+        /** Maps each process to the index of its pending operation in {@code operations}. */
         private final Map<Long, Integer> pending = new HashMap<>();
 
         private boolean sorted = true;
@@ -80,8 +80,8 @@ public final class History {
                 sorted &= event.time() >= before.time();
             }
             if (event.type() == EventType.INVOKE) {
-                // A process may begin an operation before its last one has completed. The outcome of the last one is
-                // then unknown.
+                // If the process still has a pending operation, that operation never completes and its outcome is
+                // unknown.
                 pending.put(event.process(), operations.size());
                 operations.add(new Operation(event, null));
             } else if (event.type().isCompletion()) {

@@ -19,9 +19,10 @@ import java.nio.file.Path;
  */
 public final class HistoryReader {
     private static final JsonFactory JSON = JsonFactory.builder()
-            // Names come from the input, and must not stay in a global table.
+            // Field names come from untrusted input, so keep them out of the JVM's string pool.
             .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
-            // A history is UTF-8. Detection mistakes some inputs for UTF-32, and its errors have no position.
+            // A history is always UTF-8. Jackson's charset detection mistakes some inputs for UTF-32, and then reports
+            // errors without a position.
             .disable(JsonFactory.Feature.CHARSET_DETECTION)
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNestingDepth(64)
@@ -43,7 +44,7 @@ public final class HistoryReader {
             try {
                 return read(json);
             } catch (JsonProcessingException e) {
-                // Some errors have no position.
+                // Some of Jackson's exceptions have no location. Use the parser's current location for them.
                 boolean hasLocation = e.getLocation() != null && e.getLocation().getLineNr() > 0;
                 JsonLocation at = hasLocation ? e.getLocation() : json.currentLocation();
                 throw new BadHistoryException(at.getLineNr(), at.getColumnNr(), e.getOriginalMessage());

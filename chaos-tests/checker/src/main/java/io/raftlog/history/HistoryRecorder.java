@@ -12,14 +12,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a history to a file while it happens. Each event is written to the operating system before the call returns:
- * if this process dies, at most the last line is incomplete. Keeps no events in memory.
+ * Appends events to a history file as they occur. Each event is written to the operating system before the call
+ * returns: if this process dies, at most the last line is incomplete. Keeps no events in memory.
  *
  * <p>Thread-safe. Events get their number and time in the order in which they are written: call {@link #invoke} before
  * the operation, and {@link #ok}, {@link #fail} or {@link #info} after it has returned.
  */
 public final class HistoryRecorder implements Closeable {
-    /** The process of a nemesis event. */
+    /** The process number of nemesis events. */
     public static final long NEMESIS = -1;
 
     private final Path file;
@@ -45,32 +45,33 @@ public final class HistoryRecorder implements Closeable {
         return new HistoryRecorder(file, clock);
     }
 
-    /** The process is about to begin this operation. */
+    /** Records that the process is about to begin an operation. */
     public long invoke(long process, String function, EventPayload payload, Details details) {
         return record(process, EventType.INVOKE, function, payload, details);
     }
 
-    /** The operation happened. */
+    /** Records that the operation succeeded. */
     public long ok(long process, String function, EventPayload payload, Details details) {
         return record(process, EventType.OK, function, payload, details);
     }
 
     /**
-     * The operation certainly did not happen, and never will. For timeouts, lost connections and server errors, use
-     * {@link #info}.
+     * Records that the operation failed and will never take effect. For timeouts, lost connections and server errors,
+     * use {@link #info}.
      */
     public long fail(long process, String function, EventPayload payload, Details details) {
         return record(process, EventType.FAIL, function, payload, details);
     }
 
     /**
-     * The outcome is unknown. The process must not be used again: continue with a new process number and a new client.
+     * Records that the outcome of the operation is unknown. The caller must continue with a new process number and a
+     * new client.
      */
     public long info(long process, String function, EventPayload payload, Details details) {
         return record(process, EventType.INFO, function, payload, details);
     }
 
-    /** A fault was injected or healed, or something was observed about the cluster. */
+    /** Records that a fault was injected or healed, or an observation about the cluster. */
     public long nemesis(String function, EventPayload payload, Details details) {
         return record(NEMESIS, EventType.NEMESIS, function, payload, details);
     }

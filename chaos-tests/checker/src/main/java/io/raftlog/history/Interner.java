@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Returns the same instance for equal objects, so that a history of millions of events holds each name once. Remembers
- * a limited number; further objects are returned as they are.
+ * Returns the same instance for equal objects, so that a history of millions of events holds each name once. Once the
+ * table is full, new objects are returned without being interned.
  *
  * <p>Confined to one thread.
  */

@@ -52,7 +52,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return completion == null || completion.type() == EventType.INFO ? Long.MAX_VALUE : completion.time();
     }
 
-    /** Its last event: the completion, else the invocation. */
+    /** Returns the completion event, or the invocation if the operation never returned. */
     public Event last() {
         return completion == null ? invoke : completion;
     }
@@ -62,12 +62,12 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return end() < other.begin();
     }
 
-    /** The payload of the request; {@link #response()} may contain more. */
+    /** Returns the payload of the invocation. Results, such as offsets, are in {@link #response()}. */
     public EventPayload request() {
         return invoke.payload();
     }
 
-    /** The payload of the completion, with any outcome. */
+    /** Returns the payload of the completion, whatever the outcome, or an empty payload if there is no completion. */
     public EventPayload response() {
         return completion == null ? EventPayload.NOTHING : completion.payload();
     }
@@ -79,7 +79,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         if (response.size() >= request.size()) {
             return response;
         }
-        // Sends that the response omits may have happened, too.
+        // Include the sends that the response omits, because they may have taken effect too.
         Map<MicroOp.Send, MicroOp.Write> responses = new HashMap<>();
         response.forEach(write -> responses.put(new MicroOp.Send(write.key(), write.value()), write));
         return request.stream()
@@ -100,7 +100,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return polls;
     }
 
-    /** The offsets of the response, else those of the request. */
+    /** Returns the offsets of the response, or those of the request if the response has none. */
     public Map<String, OptionalLong> offsets() {
         if (response() instanceof EventPayload.Offsets response) {
             return response.offsets();
@@ -108,7 +108,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return request() instanceof EventPayload.Offsets offsets ? offsets.offsets() : Map.of();
     }
 
-    /** The keys of the response, else those of the request. */
+    /** Returns the partition keys of the response, or those of the request if the response has none. */
     public List<String> keys() {
         if (response() instanceof EventPayload.Keys response) {
             return response.keys();
@@ -116,7 +116,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return request() instanceof EventPayload.Keys keys ? keys.keys() : List.of();
     }
 
-    /** A detail as text, from the completion if it has it, else from the invocation. */
+    /** Returns the named detail as text. A detail of the completion takes precedence over one of the invocation. */
     public Optional<String> text(String name) {
         return source(name).text(name);
     }
@@ -129,7 +129,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
         return source(name).flag(name).orElse(false);
     }
 
-    /** The details of the completion if they have this name, else those of the invocation. */
+    /** Returns the details of the completion if they contain {@code name}, and otherwise those of the invocation. */
     public Details source(String name) {
         return completion != null && completion.details().has(name) ? completion.details() : invoke.details();
     }

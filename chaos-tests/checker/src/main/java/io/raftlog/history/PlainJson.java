@@ -13,14 +13,17 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** JSON as maps, lists, strings, numbers and booleans; whole numbers are longs if they fit. */
+/** Represents JSON as plain maps, lists, strings, numbers and booleans. Integers become longs if they fit. */
 final class PlainJson {
     private static final ObjectReader UNTYPED =
             new ObjectMapper().readerFor(Object.class).with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
 
     private PlainJson() {}
 
-    /** An unmodifiable copy; refuses objects that JSON cannot represent. */
+    /**
+     * Returns an unmodifiable deep copy. Throws {@link IllegalArgumentException} for objects that JSON cannot
+     * represent.
+     */
     static Object copy(Object json) {
         if (json instanceof Map<?, ?> map) {
             var copy = new LinkedHashMap<String, @Nullable Object>();
@@ -33,7 +36,7 @@ final class PlainJson {
         } else if (json instanceof Integer || json instanceof Short || json instanceof Byte) {
             return ((Number) json).longValue();
         } else if (json instanceof Double || json instanceof Float) {
-            // Reading JSON also yields a BigDecimal for a fraction.
+            // Convert to BigDecimal, as the parser does, so that the value is equal after a round trip.
             return new BigDecimal(json.toString());
         } else if (json instanceof BigDecimal decimal) {
             return decimal.stripTrailingZeros();

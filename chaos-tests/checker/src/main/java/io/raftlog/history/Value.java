@@ -10,7 +10,7 @@ import java.util.Objects;
  * <p>Immutable.
  */
 public sealed interface Value {
-    /** A record with a wrong checksum; equal to no value that was sent. */
+    /** The value of a record with a wrong checksum. It is not equal to any value that was sent. */
     Value UNREADABLE = new Unreadable();
 
     static Value of(long number) {
@@ -21,10 +21,10 @@ public sealed interface Value {
         return new Text(text);
     }
 
-    /** A number of any size, as a long if it is whole and fits. */
+    /** Returns a {@link Whole} if the number is an integer that fits in a long, and otherwise a {@link Fraction}. */
     static Value of(BigDecimal number) {
         BigDecimal shortest = number.stripTrailingZeros();
-        // Computed without expanding the number: 1e999999999 is valid, too.
+        // Count the digits without expanding the number, because the input may be as large as 1e999999999.
         long wholeDigits = (long) shortest.precision() - shortest.scale();
         if (shortest.scale() <= 0 && wholeDigits <= 19) {
             BigDecimal plain = shortest.setScale(0);
@@ -39,7 +39,7 @@ public sealed interface Value {
     record Whole(long number) implements Value {
         @Override
         public int hashCode() {
-            // Values are lane << 40 | counter, for which Long.hashCode would collide.
+            // The workloads' values have the form (lane << 40 | counter), for which Long.hashCode has many collisions.
             long mixed = number * 0x9E3779B97F4A7C15L;
             return (int) (mixed >>> 32);
         }
@@ -55,7 +55,7 @@ public sealed interface Value {
         }
     }
 
-    /** Any other number, without trailing zeros. */
+    /** A number that does not fit in a {@link Whole}, stored without trailing zeros. */
     record Fraction(BigDecimal number) implements Value {
         public Fraction {
             Objects.requireNonNull(number);

@@ -1,10 +1,11 @@
 /**
  * Records what clients saw of a cluster, and reads it back for the checker.
  *
- * <p>A history is a list of events in the order in which one recorder wrote them. An operation is an {@code invoke},
- * recorded before the call, and later an {@code ok} (it happened), {@code fail} (it certainly never happens) or {@code
- * info} (unknown), recorded after it. Without any of these its outcome is unknown, too. A process has one operation in
- * progress at a time. A fault is a {@code nemesis} event.
+ * <p>A history is a list of events in the order in which one recorder wrote them. An operation consists of an
+ * {@code invoke} event, recorded before the call, and a completion event, recorded after it. The completion is
+ * {@code ok} (the operation took effect), {@code fail} (it never will) or {@code info} (the outcome is unknown). An
+ * operation without a completion also has an unknown outcome. A process runs one operation at a time. A fault is a
+ * {@code nemesis} event.
  *
  * <pre>
  *   recorded form, one event per line    {"i":19,"t":8125000000,"p":3,"type":"ok","f":"send","v":…,"x":{"node":"n2"}}

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 record Fixture(String name, Set<String> expected, Settings settings, History history) {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The basic fixtures, then the corner cases. */
+    /** Returns all fixtures: first the basic ones, then the corner cases. */
     static Stream<Fixture> all() {
         return Stream.of("fixtures.jsonl", "more-fixtures.jsonl").flatMap(Fixture::in);
     }

@@ -38,7 +38,7 @@ class FixturesTest {
                 .isEqualTo(Checker.check(fixture.history(), fixture.settings()));
     }
 
-    /** Together with the first test, this test fails the build if a detector stops finding its anomaly. */
+    /** Every anomaly needs a fixture, so that the build fails if a detector stops finding its anomaly. */
     @ParameterizedTest
     @EnumSource
     void everyAnomalyIsExpectedByAFixture(Anomaly anomaly) {

@@ -81,7 +81,7 @@ class GeneratedHistoriesProperties {
                         reads -> {
                             var other = new ArrayList<>(reads);
                             int index = reads.size() / 2;
-                            other.set(index, new Read(reads.get(index).offset(), Value.of("rotten")));
+                            other.set(index, new Read(reads.get(index).offset(), Value.of("corrupt")));
                             return other;
                         },
                         last -> true);

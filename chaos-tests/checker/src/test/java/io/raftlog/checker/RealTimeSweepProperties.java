@@ -20,13 +20,13 @@ import net.jqwik.api.statistics.Statistics;
 
 /** Compares the sweep with the definition of linearizability: a search over all orders that respect real time. */
 class RealTimeSweepProperties {
-    /** An append at an offset, or a query that returns it as the end offset. */
+    /** An append at {@code offset}, or an end offset query that returns {@code offset}. */
     private record Call(boolean append, long offset, long begin, long length, boolean returned) {
         Effect effect(int number) {
             String function = append ? "send" : "end";
             Event invoke = event(2L * number, begin, EventType.INVOKE, function);
             Event ok = event(2L * number + 1, begin + length, EventType.OK, function);
-            // A query without a response constrains nothing, so every query returns.
+            // Only appends may lack a response, because a query without a response would not constrain the order.
             boolean ends = returned || !append;
             return new Effect(new Operation(invoke, ends ? ok : null), append ? 2 * offset + 1 : 2 * offset);
         }

@@ -16,9 +16,9 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * A correct log, and clients that use it at random: sends that succeed, fail or have an unknown outcome, polls, queries
- * for the end offset, and commits of a group. Each effect takes place at one moment between invocation and completion.
- * Ends with a final scan.
+ * Simulates a correct log with random clients. The clients send (with any outcome), poll, query end offsets and commit
+ * group offsets. Each operation takes effect atomically between its invocation and its completion. The history ends
+ * with a final scan.
  */
 final class SimulatedLog {
     private static final String GROUP = "G";
@@ -48,7 +48,7 @@ final class SimulatedLog {
         }
     }
 
-    /** A history of about this many operations. */
+    /** Generates a history with approximately the given number of operations. */
     static History history(Random random, int partitions, int processes, int operations) {
         SimulatedLog simulated = new SimulatedLog(random, partitions, processes);
         while (simulated.events.size() < 2 * operations) {
@@ -60,7 +60,7 @@ final class SimulatedLog {
     }
 
     private void event(long process, EventType type, String function, EventPayload payload, Details details) {
-        // Some events have the same time.
+        // The increment may be zero, so that some events share a timestamp.
         time += random.nextInt(3);
         events.add(new Event(events.size(), time, process, type, function, payload, details));
     }

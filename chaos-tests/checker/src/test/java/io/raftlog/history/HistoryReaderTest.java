@@ -107,7 +107,7 @@ class HistoryReaderTest {
         assertThat(history.lastTime()).isEqualTo(9);
     }
 
-    /** The encoding is not detected, because errors of the detection have no position. */
+    /** The reader must not detect the encoding, because Jackson reports detection errors without a position. */
     @ParameterizedTest
     @ValueSource(bytes = {0, 1, 2, 3})
     void anotherEncodingIsRefusedWithItsPosition(byte at) {

@@ -10,27 +10,27 @@ import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An application of Kafka in a process of its own, so that it can be killed. What it prints is in a file in {@code
- * target}.
+ * Runs a Kafka application in a separate process, so that a test can kill it. The output goes to a log file in
+ * {@code target}.
  *
  * <p>Confined to one thread.
  */
 final class Application implements AutoCloseable {
     private final ProcessBuilder program;
-    private final Path printed;
+    private final Path output;
     private Process process;
 
-    /** Starts a class of the tests' class path. */
+    /** Starts a main class from the test class path. */
     Application(Class<?> main, String... arguments) throws IOException {
         this(main.getSimpleName(), JavaProgram.of(main, arguments));
     }
 
     Application(String name, ProcessBuilder command) throws IOException {
-        printed = Path.of("target", name + ".log").toAbsolutePath();
-        program = command.redirectErrorStream(true).redirectOutput(printed.toFile());
+        output = Path.of("target", name + ".log").toAbsolutePath();
+        program = command.redirectErrorStream(true).redirectOutput(output.toFile());
         process = program.start();
         // After a restart, the output is appended.
-        program.redirectOutput(ProcessBuilder.Redirect.appendTo(printed.toFile()));
+        program.redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
     }
 
     /** Writes a properties file, and returns its path as an argument for an application. */
@@ -45,7 +45,7 @@ final class Application implements AutoCloseable {
 
     void assertRunning() {
         if (!process.isAlive()) {
-            throw new AssertionError("the application ended with " + process.exitValue() + "; see " + printed);
+            throw new AssertionError("the application exited with status " + process.exitValue() + "; see " + output);
         }
     }
 
@@ -58,7 +58,7 @@ final class Application implements AutoCloseable {
         process = program.start();
     }
 
-    /** Sends {@code SIGTERM}, as a service manager does. */
+    /** Stops the application with {@code SIGTERM}, and kills it if it does not exit in time. */
     @Override
     public void close() throws InterruptedException {
         process.destroy();

@@ -17,7 +17,7 @@ final class ConnectWorker {
 
     private ConnectWorker() {}
 
-    /** Writes the worker's settings into the folder, and returns the argument for {@code ConnectDistributed}. */
+    /** Writes the worker's properties file into the folder, and returns its path for {@code ConnectDistributed}. */
     static String settings(String servers, Path folder) throws IOException {
         Map<String, String> settings = Page.settings("config.storage.topic");
         settings.put("bootstrap.servers", servers);

@@ -18,11 +18,11 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
 /**
- * Feeds the numbers 0, 1, 2, ... to a program that copies them to a topic, and kills two nodes meanwhile: the leader of
- * a partition of that topic, and then the coordinator of groups and transactions. The program must catch up while each
- * of them is down.
+ * Tests a program that copies its input to a topic. Feeds it the numbers 0, 1, 2, ... and kills two nodes in turn:
+ * first the leader of an output partition, then the group and transaction coordinator. The program must make progress
+ * while each node is down.
  *
- * <p>For one run.
+ * <p>An instance can be run only once.
  */
 final class CopyThroughKills {
     private static final long WRITE_INTERVAL_NANOS = 10_000_000;
@@ -31,7 +31,7 @@ final class CopyThroughKills {
 
     /** The source that the program copies from. */
     interface Input {
-        /** Returns when the number is acknowledged. */
+        /** Writes a number, and blocks until the write is acknowledged. */
         void write(int number) throws Exception;
     }
 
@@ -43,7 +43,7 @@ final class CopyThroughKills {
     private final AtomicBoolean feeding = new AtomicBoolean(true);
     private final FutureTask<Void> feeder;
 
-    /** @param topic where the program writes each number, as the value of a record */
+    /** @param topic the output topic, to which the program writes each number as a record value */
     CopyThroughKills(ClusterControl cluster, Input input, Application program, String topic) {
         this.cluster = cluster;
         this.clients = new KafkaClients(cluster.kafkaServers());
@@ -64,9 +64,7 @@ final class CopyThroughKills {
         assertThat(runAndAssertNoLoss().stream().map(CopyThroughKills::number)).doesNotHaveDuplicates();
     }
 
-    /**
-     * Runs the test, and asserts that every number arrived, and in order within its partition apart from duplicates.
-     */
+    /** Runs the test, and asserts that every number arrived. Ignoring duplicates, each partition must be in order. */
     void assertAtLeastOnce() throws Exception {
         runAndAssertNoLoss();
     }
@@ -100,7 +98,10 @@ final class CopyThroughKills {
         return copies;
     }
 
-    /** Waits until the program has created a topic. An earlier metadata request would create it with defaults. */
+    /**
+     * Waits until the program has created a topic. Only lists the topics, because a metadata request for this one would
+     * auto-create it with default settings.
+     */
     static void awaitTopic(KafkaClients clients, Application program, String topic) {
         try (Admin admin = clients.admin()) {
             await().atMost(KafkaClients.DEADLINE)
@@ -109,7 +110,7 @@ final class CopyThroughKills {
         }
     }
 
-    /** Waits for committed copies of numbers that are still to be written, which proves that the program progresses. */
+    /** Waits until the program has copied numbers that are not written yet, which proves that it is making progress. */
     private void awaitProgress() {
         awaitCopies(written.get() + NUMBERS_PER_PHASE);
     }
@@ -125,7 +126,7 @@ final class CopyThroughKills {
                 return missing.isEmpty();
             });
         } catch (AssertionError e) {
-            throw new AssertionError("of the numbers below " + end + ", " + topic + " lacks " + missing, e);
+            throw new AssertionError(topic + " is missing these numbers below " + end + ": " + missing, e);
         }
     }
 

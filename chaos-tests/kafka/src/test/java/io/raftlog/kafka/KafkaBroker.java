@@ -22,8 +22,8 @@ import kafka.tools.StorageTool;
 import org.apache.kafka.common.Uuid;
 
 /**
- * A real Kafka in a process of its own: node 1, broker and controller, on the loopback interface. Its output is in
- * {@code kafka.log} in its directory.
+ * Runs an Apache Kafka broker in a separate process. It is node 1, acts as both broker and controller, and listens on
+ * the loopback interface. Its output goes to {@code kafka.log} in its directory.
  *
  * <p>Confined to one thread.
  */
@@ -35,10 +35,10 @@ public final class KafkaBroker implements AutoCloseable {
     private Process process;
 
     /**
-     * Returns when the broker accepts connections.
+     * Starts the broker, and blocks until it accepts connections.
      *
      * @param directory an empty directory for the broker's data
-     * @param overrides settings of the broker
+     * @param overrides broker settings that replace the defaults of this class
      */
     public KafkaBroker(Path directory, Map<String, String> overrides) throws IOException {
         this.directory = Files.createDirectories(directory);
@@ -68,14 +68,14 @@ public final class KafkaBroker implements AutoCloseable {
         start();
     }
 
-    /** The broker's process. It formats the storage first, which saves the start of a second JVM. */
+    /** The entry point of the broker process. Formats the storage in the same JVM, to avoid starting a second one. */
     public static void main(String[] arguments) {
         Path config = Path.of(arguments[0]);
         if (!Files.exists(config.resolveSibling("data"))) {
             String clusterId = "--cluster-id=" + Uuid.randomUuid();
             StorageTool.execute(new String[] {"format", clusterId, "--config", config.toString()}, System.out);
         }
-        // A test that is killed must not leave a broker behind.
+        // Exit with the parent process, so that a killed test does not leave the broker running.
         ProcessHandle.current()
                 .parent()
                 .ifPresent(
@@ -90,7 +90,7 @@ public final class KafkaBroker implements AutoCloseable {
             try (var socket = new ServerSocket(next, 1, InetAddress.getLoopbackAddress())) {
                 ports.add(socket.getLocalPort());
             } catch (IOException inUse) {
-                // The next port may be free.
+                // The port is in use. Try the next one.
             }
         }
         return ports;
@@ -101,7 +101,7 @@ public final class KafkaBroker implements AutoCloseable {
         return "127.0.0.1:" + port;
     }
 
-    /** A controlled shutdown and a start with the same data and ports. */
+    /** Shuts the broker down cleanly, and starts it again with the same data and ports. */
     public void restart() {
         process.destroy();
         await().atMost(START_TIMEOUT).until(() -> !process.isAlive());

@@ -17,7 +17,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Kafka's Java clients, to write what an application reads and to read what it writes. */
+/** Creates Kafka's Java clients for a cluster. Tests use them to write an application's input and read its output. */
 record KafkaClients(String servers) {
     static final Duration DEADLINE = Duration.ofSeconds(100);
 
@@ -34,16 +34,16 @@ record KafkaClients(String servers) {
     }
 
     /** Reads the committed records of a topic from its beginning, without a group, until the predicate holds. */
-    List<ConsumerRecord<String, String>> read(String topic, Predicate<List<ConsumerRecord<String, String>>> enough) {
+    List<ConsumerRecord<String, String>> read(String topic, Predicate<List<ConsumerRecord<String, String>>> condition) {
         List<ConsumerRecord<String, String>> read = new ArrayList<>();
         try (KafkaConsumer<String, String> consumer = consumer("read_committed")) {
             List<TopicPartition> partitions = partitions(consumer, topic);
             consumer.assign(partitions);
             consumer.seekToBeginning(partitions);
             long deadline = System.nanoTime() + DEADLINE.toNanos();
-            while (!enough.test(read)) {
+            while (!condition.test(read)) {
                 if (System.nanoTime() > deadline) {
-                    throw new AssertionError("not enough after " + DEADLINE + ": " + read.size() + " records");
+                    throw new AssertionError("the condition is still false after " + DEADLINE + " and " + read.size() + " records");
                 }
                 consumer.poll(Duration.ofMillis(200)).forEach(read::add);
             }
@@ -52,7 +52,7 @@ record KafkaClients(String servers) {
     }
 
     /**
-     * Reads the committed records of a topic, up to its end. Waits for open transactions, which may only end by their
+     * Reads all committed records of a topic. Blocks until open transactions have ended, which may take until their
      * timeout.
      */
     List<ConsumerRecord<String, String>> readCommitted(String topic) {
@@ -76,16 +76,16 @@ record KafkaClients(String servers) {
     }
 
     /**
-     * Repeats an action until an application writes to a topic. Records of open transactions count, so the application
-     * may be within a transaction when this returns.
+     * Repeats an action until the topic's end offsets change. Uncommitted records count, so the application that wrote
+     * them may still have a transaction open when this method returns.
      */
-    void untilWritten(String topic, Runnable meanwhile) {
+    void untilWritten(String topic, Runnable action) {
         try (KafkaConsumer<String, String> all = consumer("read_uncommitted")) {
             List<TopicPartition> partitions = partitions(all, topic);
             all.assign(partitions);
             Map<TopicPartition, Long> before = all.endOffsets(partitions);
             await().atMost(DEADLINE).pollInterval(Duration.ofMillis(10)).until(() -> {
-                meanwhile.run();
+                action.run();
                 return !all.endOffsets(partitions).equals(before);
             });
         }

@@ -19,7 +19,7 @@ import org.apache.kafka.connect.cli.ConnectDistributed;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka Connect with one worker, which keeps its state in topics, and writes each record of a source once. */
+/** Runs Kafka Connect with one distributed worker and exactly-once source connectors. */
 @LongRunning("a Connect worker that is killed and restarted")
 @RaftlogCluster(nodes = 4)
 class KafkaConnectTest {
@@ -32,7 +32,10 @@ class KafkaConnectTest {
     @TempDir
     Path folder;
 
-    /** The worker is killed midway. Its successor finds the connector and its offsets in the topics. */
+    /**
+     * The worker is killed midway. After the restart it must recover the connector and its offsets from Connect's
+     * internal topics.
+     */
     @Test
     void linesGoFromAFileThroughATopicToAFileOnceAndInOrder(ClusterControl cluster) throws Exception {
         Path file = folder.resolve("app.log");
@@ -43,7 +46,7 @@ class KafkaConnectTest {
         KafkaClients clients = new KafkaClients(cluster.kafkaServers());
         List<String> lines = new ArrayList<>();
         try (Admin admin = clients.admin()) {
-            // With more partitions, the lines would arrive in another order.
+            // Use a single partition to preserve the order of the lines.
             admin.createTopics(List.of(new NewTopic("lines", Optional.of(1), Optional.empty())))
                     .all()
                     .get();

@@ -24,7 +24,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.junit.jupiter.api.Test;
 
-/** Transactions of Kafka's Java client while nodes and clients are killed. */
+/** Tests the transactions of Kafka's Java client while nodes and clients are killed. */
 @LongRunning("a soak with a kill every few seconds; ScenarioTest checks transactions in CI")
 @RaftlogCluster(nodes = 3)
 class KafkaExactlyOnceTest {
@@ -40,7 +40,7 @@ class KafkaExactlyOnceTest {
     static final class ReceiptWriters {
         private ReceiptWriters() {}
 
-        /** @param args the cluster's addresses */
+        /** @param args the bootstrap servers, as the only argument */
         public static void main(String[] args) {
             for (int i = 1; i <= INSTANCES; i++) {
                 int instance = i;
@@ -112,7 +112,7 @@ class KafkaExactlyOnceTest {
     }
 
     private static void assertNoneOpen(KafkaClients clients) {
-        // Use a new admin client: one that has lost a connection before may fail to reach that node again.
+        // Use a new admin client, because an existing one may fail to reconnect to a node that was killed.
         try (Admin admin = clients.admin()) {
             await().atMost(KafkaClients.DEADLINE)
                     .untilAsserted(
@@ -136,7 +136,7 @@ class KafkaExactlyOnceTest {
         await().atMost(KafkaClients.DEADLINE).until(() -> ledger.count(Ledger.Outcome.COMMITTED) >= before + 100);
     }
 
-    /** Returns how many payments there are. */
+    /** Produces payments until the test stops, and returns their number. */
     private int pay(KafkaClients clients) throws Exception {
         int payments = 0;
         try (KafkaProducer<String, String> producer = clients.producer()) {

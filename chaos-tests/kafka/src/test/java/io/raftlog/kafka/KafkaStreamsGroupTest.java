@@ -117,7 +117,9 @@ class KafkaStreamsGroupTest {
         return admin.describeStreamsGroups(List.of(APPLICATION)).all().get().get(APPLICATION);
     }
 
-    /** Each word is counted once, so the counts that are written for it are 1, 2, 3 and so on. */
+    /**
+     * Sends one round of words, and checks that each was counted exactly once: its counts must be 1, 2, 3 and so on.
+     */
     private static void countRound(int round, KafkaProducer<String, String> producer, KafkaClients clients) {
         ROUND.forEach(word -> producer.send(new ProducerRecord<>(WORDS, word)));
         producer.flush();

@@ -32,7 +32,7 @@ class KafkaStreamsTest {
     private static final List<String> REGIONS = List.of("north", "south", "west");
     private static final int CUSTOMERS = 20;
 
-    /** The start of a recent hour. Older timestamps would be deleted by retention. */
+    /** The base timestamp of the records: a full hour, recent enough that retention does not delete them. */
     private final long begin = Instant.now()
             .truncatedTo(ChronoUnit.HOURS)
             .minus(Duration.ofHours(6))
@@ -74,7 +74,7 @@ class KafkaStreamsTest {
     }
 
     @Test
-    void theExampleOfThePageCounts(ClusterControl cluster, @TempDir Path state) throws Exception {
+    void theDocumentedExampleCountsVisits(ClusterControl cluster, @TempDir Path state) throws Exception {
         String source = Files.readString(Path.of("src/test/java/io/raftlog/kafka/PageExample.java"));
         String compiled = source.substring(source.indexOf("// page begins\n") + 15, source.indexOf("    // page ends"));
         KafkaClients clients = new KafkaClients(cluster.kafkaServers());

@@ -11,8 +11,8 @@ import java.util.List;
 import org.apache.kafka.common.utils.Exit;
 
 /**
- * Runs Kafka's command line tools as its scripts do, but in this JVM: starting a JVM for each command would take most
- * of the time of these tests. Only one tool may run at a time, because they print to standard output.
+ * Runs Kafka's command line tools in this JVM, because starting a JVM for each command would dominate the test time.
+ * Only one tool may run at a time, because this class redirects the standard streams.
  */
 final class KafkaTool {
     private static final Class<?>[] MAIN = {String[].class};
@@ -23,17 +23,17 @@ final class KafkaTool {
         this.servers = servers;
     }
 
-    /** What a tool printed on both outputs, and its exit code. */
+    /** The exit code of a tool, and its combined standard output and standard error. */
     record Result(int status, String printed) {}
 
-    /** Thrown where a tool would exit the JVM. */
-    private static final class Ended extends Error {
-        Ended() {
+    /** Thrown instead of exiting the JVM when a tool calls {@code Exit.exit}. */
+    private static final class ExitError extends Error {
+        ExitError() {
             super(null, null, false, false);
         }
     }
 
-    /** Runs a tool that must succeed; the servers' addresses are added. */
+    /** Runs a tool with {@code --bootstrap-server} added, asserts that it succeeds, and returns its output. */
     String run(Class<?> tool, String... arguments) {
         return runWith("", tool, arguments);
     }
@@ -42,7 +42,7 @@ final class KafkaTool {
     String runWith(String input, Class<?> tool, String... arguments) {
         Result result = result(input, tool, arguments);
         if (result.status() != 0) {
-            throw new AssertionError(tool.getSimpleName() + " " + String.join(" ", arguments) + " ended with "
+            throw new AssertionError(tool.getSimpleName() + " " + String.join(" ", arguments) + " exited with status "
                     + result.status() + ":\n" + result.printed());
         }
         return result.printed();
@@ -58,10 +58,10 @@ final class KafkaTool {
         InputStream in = System.in;
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         PrintStream both = new PrintStream(printed, true, StandardCharsets.UTF_8);
-        List<Result> ends = new ArrayList<>();
+        List<Result> exits = new ArrayList<>();
         Exit.setExitProcedure((status, message) -> {
-            ends.add(new Result(status, printed.toString(StandardCharsets.UTF_8)));
-            throw new Ended();
+            exits.add(new Result(status, printed.toString(StandardCharsets.UTF_8)));
+            throw new ExitError();
         });
         Exit.setShutdownHookAdder((name, hook) -> {});
         System.setOut(both);
@@ -70,7 +70,7 @@ final class KafkaTool {
         try {
             tool.getMethod("main", MAIN).invoke(null, (Object) all);
         } catch (InvocationTargetException e) {
-            if (!(e.getCause() instanceof Ended)) {
+            if (!(e.getCause() instanceof ExitError)) {
                 throw new AssertionError(tool + " failed; it printed " + printed, e);
             }
         } catch (ReflectiveOperationException e) {
@@ -80,7 +80,7 @@ final class KafkaTool {
             System.setErr(err);
             System.setIn(in);
         }
-        // The first exit counts: some tools catch the error that it throws, and exit again.
-        return ends.isEmpty() ? new Result(0, printed.toString(StandardCharsets.UTF_8)) : ends.get(0);
+        // Use the first exit code, because some tools catch the error that replaces the exit, and exit again.
+        return exits.isEmpty() ? new Result(0, printed.toString(StandardCharsets.UTF_8)) : exits.get(0);
     }
 }

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka's command line tools, with the arguments of their manuals. */
-@Slow("some forty commands on four nodes")
+/** Runs Kafka's command line tools against raftlog, with the arguments that Kafka's documentation uses. */
+@Slow("about forty commands on four nodes")
 @RaftlogCluster(nodes = 4)
 class KafkaToolsTest {
     @TempDir

@@ -16,7 +16,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Transactions that write one record to each partition of a topic, and their outcomes.
+ * Runs transactions that write one record to each partition of a topic, and tracks their outcomes.
  *
  * <p>Thread-safe.
  */
@@ -31,7 +31,7 @@ final class Ledger {
     /** The transaction timeout, which ends the transactions that are left open. */
     private static final int TIMEOUT_MS = 15_000;
 
-    private static final int TRANSACTIONS_OF_A_PRODUCER = 30;
+    private static final int TRANSACTIONS_PER_PRODUCER = 30;
 
     private final KafkaClients clients;
     private final String topic;
@@ -48,21 +48,24 @@ final class Ledger {
         return outcomes.values().stream().filter(outcome::equals).count();
     }
 
-    /** Writes with one transactional id. Each producer ends in the middle of a transaction, as if it was killed. */
+    /**
+     * Runs transactions with a series of producers that share one transactional id. Each producer is closed in the
+     * middle of a transaction, to simulate a crash.
+     */
     void write(int writer, BooleanSupplier running) {
-        for (int number = 0; running.getAsBoolean(); number += TRANSACTIONS_OF_A_PRODUCER) {
+        for (int number = 0; running.getAsBoolean(); number += TRANSACTIONS_PER_PRODUCER) {
             Map<String, Object> settings =
                     clients.with(Map.of("transactional.id", "writer-" + writer, "transaction.timeout.ms", TIMEOUT_MS));
             KafkaProducer<String, String> producer =
                     new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
             try {
                 producer.initTransactions();
-                for (int i = 0; i < TRANSACTIONS_OF_A_PRODUCER - 1; i++) {
+                for (int i = 0; i < TRANSACTIONS_PER_PRODUCER - 1; i++) {
                     write(producer, writer + "/" + (number + i), i % 5 != 4);
                 }
-                begin(producer, writer + "/" + (number + TRANSACTIONS_OF_A_PRODUCER - 1), Outcome.ABORTED);
+                begin(producer, writer + "/" + (number + TRANSACTIONS_PER_PRODUCER - 1), Outcome.ABORTED);
             } catch (KafkaException replaced) {
-                // The next producer continues.
+                // Continue with a new producer.
             } finally {
                 producer.close(Duration.ZERO);
             }
@@ -91,7 +94,7 @@ final class Ledger {
         }
     }
 
-    /** Returns the violations in the committed records of the topic. */
+    /** Checks the committed records of the topic against the tracked outcomes, and returns the violations. */
     List<String> check(List<ConsumerRecord<String, String>> committed) {
         List<String> violations = new ArrayList<>();
         Map<Integer, List<String>> byPartition = committed.stream()
@@ -102,7 +105,7 @@ final class Ledger {
             List<String> here = byPartition.getOrDefault(partition, List.of());
             Set<String> once = new HashSet<>(here);
             if (once.size() < here.size()) {
-                violations.add("partition " + partition + " has records twice");
+                violations.add("partition " + partition + " has duplicate records");
             }
             if (!once.equals(everywhere)) {
                 Set<String> one = new HashSet<>(once);

@@ -24,7 +24,7 @@ import org.apache.kafka.connect.mirror.MirrorMaker;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** MirrorMaker 2 from one cluster to another. */
+/** Runs MirrorMaker 2 between two raftlog clusters. */
 @LongRunning("a second cluster, and MirrorMaker with its three connectors")
 @RaftlogCluster(nodes = 4)
 class MirrorMakerTest {
@@ -84,7 +84,7 @@ class MirrorMakerTest {
         settings.put("old.bootstrap.servers", from);
         settings.put("new.bootstrap.servers", to);
         settings.put("plugin.discovery", "service_load");
-        // The other cluster has one node.
+        // The target cluster has only one node, so all topics need a replication factor of 1.
         for (String topic : List.of(
                 "",
                 "config.storage.",
@@ -94,7 +94,7 @@ class MirrorMakerTest {
                 "heartbeats.topic.")) {
             settings.put(topic + "replication.factor", "1");
         }
-        // The defaults are a minute each.
+        // Both intervals default to one minute, which is too long for a test.
         settings.put("emit.checkpoints.interval.seconds", "1");
         settings.put("sync.group.offsets.interval.seconds", "1");
         settings.put("offset.lag.max", "0");

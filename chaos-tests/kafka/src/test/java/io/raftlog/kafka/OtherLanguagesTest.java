@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Clients that are not written in Java; {@code install-clients.sh} of this module installs them. A test is skipped if
- * its client is not installed.
+ * Tests Kafka clients for other languages than Java. This module's {@code install-clients.sh} installs them. A test is
+ * skipped if its client is not installed.
  */
 @Slow("clients that join groups, one after the other")
 @RaftlogCluster(nodes = 4)
@@ -45,7 +45,7 @@ class OtherLanguagesTest {
     @ParameterizedTest
     @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
     void kcatWritesWithEachCodecAndReads(String codec, ClusterControl cluster) throws Exception {
-        needs("kcat", "-V");
+        assumeInstalled("kcat", "-V");
         List<String> lines = IntStream.range(0, 500)
                 .mapToObj(i -> "a line that resembles the others " + i)
                 .toList();
@@ -60,7 +60,7 @@ class OtherLanguagesTest {
 
     @Test
     void python(ClusterControl cluster) throws Exception {
-        needs("/usr/bin/python3", "-c", "import kafka");
+        assumeInstalled("/usr/bin/python3", "-c", "import kafka");
 
         Path program = Files.writeString(folder.resolve("visits.py"), Page.block("python", server(cluster)));
 
@@ -69,7 +69,7 @@ class OtherLanguagesTest {
 
     @Test
     void javaScript(ClusterControl cluster) throws Exception {
-        needs("node", "-e", "require('kafkajs')");
+        assumeInstalled("node", "-e", "require('kafkajs')");
 
         Path program = Files.writeString(folder.resolve("visits.js"), Page.block("javascript", server(cluster)));
 
@@ -131,7 +131,7 @@ class OtherLanguagesTest {
 
     private String compile(String source) throws Exception {
         Path empty = Files.writeString(folder.resolve("empty.c"), "#include <librdkafka/rdkafka.h>\n");
-        needs("gcc", "-fsyntax-only", empty.toString());
+        assumeInstalled("gcc", "-fsyntax-only", empty.toString());
 
         Path program = Files.writeString(folder.resolve("program.c"), source);
         String binary = folder.resolve("program").toString();
@@ -144,7 +144,7 @@ class OtherLanguagesTest {
     }
 
     /** Skips the test if the command fails. */
-    private void needs(String... command) throws Exception {
+    private void assumeInstalled(String... command) throws Exception {
         String what = String.join(" ", command);
         Process process;
         try {
@@ -156,7 +156,7 @@ class OtherLanguagesTest {
         String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assumeTrue(
                 process.waitFor() == 0,
-                "not installed: \"" + what + "\" says " + printed.strip()
+                "not installed: \"" + what + "\" printed " + printed.strip()
                         + "; see chaos-tests/kafka/install-clients.sh");
     }
 

@@ -11,7 +11,7 @@ import java.util.Properties;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** The examples of {@code docs/kafka.md}, to be run unchanged. */
+/** Extracts the code blocks of {@code docs/kafka.md}, so that tests run the documented examples unchanged. */
 final class Page {
     private static final Path PAGE = Path.of("..", "..", "docs", "kafka.md");
     /** The address that the clients in the page's examples connect to. */
@@ -19,7 +19,7 @@ final class Page {
 
     private Page() {}
 
-    /** The blocks in this language, in their order. */
+    /** Returns the code blocks in the given language, in document order. */
     static List<String> blocks(String language) throws IOException {
         return Pattern.compile("(?ms)^```" + language + "\n(.*?)^```$")
                 .matcher(Files.readString(PAGE))
@@ -37,7 +37,7 @@ final class Page {
         return blocks.get(0).replace(SERVER, server);
     }
 
-    /** The block of settings that contains this key. */
+    /** Returns the settings of the {@code properties} code block that contains the key. */
     static Map<String, String> settings(String key) throws IOException {
         for (String block : blocks("properties")) {
             Properties settings = new Properties();

@@ -18,7 +18,7 @@ import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
 
-/** The Java of {@code docs/kafka.md}, word for word between the two markers. */
+/** The Java examples of {@code docs/kafka.md}. The code between the two markers must match that page exactly. */
 final class PageExample {
     private PageExample() {}
 

@@ -28,12 +28,12 @@ final class Postgres implements AutoCloseable {
         output = session.inputReader(UTF_8);
     }
 
-    /** One of libpq's environment variables, such as {@code PGPORT}. */
+    /** Returns the value of a libpq environment variable in the session, such as {@code PGPORT}. */
     String variable(String name) throws IOException {
         return send("\\echo '" + DONE + "'`echo $" + name + "`");
     }
 
-    /** Returns when the statement is committed. */
+    /** Executes a statement, and blocks until it is committed. */
     void execute(String statement) throws IOException {
         send(statement + ";\n\\echo '" + DONE + "'");
     }
@@ -49,7 +49,7 @@ final class Postgres implements AutoCloseable {
             }
             printed.append(line).append('\n');
         }
-        throw new IOException("psql has ended:\n" + printed + Programs.INSTALL_ADVICE);
+        throw new IOException("psql has exited:\n" + printed + Programs.INSTALL_ADVICE);
     }
 
     @Override

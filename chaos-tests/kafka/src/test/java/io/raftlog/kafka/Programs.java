@@ -19,7 +19,7 @@ final class Programs {
 
     private Programs() {}
 
-    /** Starts a main class with the class path of one module, which has nothing of raftlog. */
+    /** Starts a main class with the class path of the given program module, which contains no raftlog classes. */
     static Application java(String module, String mainClass, String... arguments) throws IOException {
         Path target = FOLDER.resolve(module).resolve("target");
         Path libraries = target.resolve("class-path");

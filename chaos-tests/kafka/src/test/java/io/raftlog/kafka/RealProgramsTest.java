@@ -166,7 +166,7 @@ class RealProgramsTest {
         settings.put("new.bootstrap.servers", raftlog.servers());
         // MirrorMaker and each of its two workers would otherwise scan the tests' whole class path for plug-ins.
         List.of("", "old.", "new.").forEach(prefix -> settings.put(prefix + "plugin.discovery", "service_load"));
-        // Kafka has one broker here.
+        // The source Kafka cluster has only one broker, so its topics need a replication factor of 1.
         for (String topic : List.of(
                 "old.config.storage",
                 "old.offset.storage",
@@ -179,8 +179,8 @@ class RealProgramsTest {
     }
 
     /**
-     * Writes each number with itself as the key. So compaction removes none, and topics with the same partition count
-     * put a number into the same partition.
+     * Returns an input that writes each number as both key and value. Unique keys keep compaction from removing
+     * records, and map a number to the same partition in all topics with the same partition count.
      */
     private static CopyThroughKills.Input input(KafkaProducer<String, String> producer) {
         return number -> producer.send(new ProducerRecord<>("input", "" + number, "" + number))
@@ -207,7 +207,7 @@ class RealProgramsTest {
         }
     }
 
-    /** The settings that the topic has of its own, without defaults. */
+    /** Returns the settings that were set explicitly on the topic. */
     private static Map<String, String> settings(KafkaClients clients, String topic) throws Exception {
         ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
         try (Admin admin = clients.admin()) {

@@ -24,8 +24,9 @@ import org.apache.kafka.streams.kstream.TimeWindows;
 /**
  * A Streams application that lists the paid orders by region and hour.
  *
- * <p>It has a windowed join of two streams, a join with a table, and a windowed aggregation by another key. So it uses
- * every kind of internal topic that Streams creates. An order that is processed twice appears twice in the output.
+ * <p>It has a windowed join of two streams, a join with a table, and a windowed aggregation by another key, and
+ * therefore uses every kind of internal topic that Streams creates. An order that is processed twice appears twice in
+ * the output.
  */
 final class Sales {
     static final String APPLICATION = "sales";
@@ -39,7 +40,7 @@ final class Sales {
 
     private Sales() {}
 
-    /** @param args the cluster's addresses, and a folder for local state */
+    /** @param args the bootstrap servers, and a folder for local state */
     public static void main(String[] args) {
         Properties settings = new Properties();
         settings.putAll(Map.of(

@@ -4,7 +4,7 @@ import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.CreateTopic;
 import java.util.UUID;
 
-/** Bugs of the cluster's metadata. */
+/** Injected bugs in the metadata state machine. */
 public final class MetadataBugs {
     private MetadataBugs() {}
 
@@ -13,13 +13,13 @@ public final class MetadataBugs {
         return System.nanoTime();
     }
 
-    /** Treats every copy of a command as the first. */
+    /** Disables the detection of duplicate commands. */
     public static boolean alwaysNew(TransactionSenders senders, ChangeTransactions command) {
         return true;
     }
 
     /** Forgets that a topic was deleted. */
-    public static boolean neverThere(MetadataDraft draft, UUID id) {
+    public static boolean neverDeleted(MetadataDraft draft, UUID id) {
         return false;
     }
 }

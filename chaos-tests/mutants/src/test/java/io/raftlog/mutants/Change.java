@@ -5,15 +5,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * A mutation of one method of the production code.
  *
- * <p>Immutable. Names classes as strings: most are not visible from here, and none may be loaded before it is changed.
+ * <p>Immutable. Classes are named by strings, because most are not accessible from here, and none may be loaded before
+ * it is transformed.
  *
- * @param type the class, as {@link Class#getName} gives it
- * @param method all methods of that name, and the lambdas in them
+ * @param type the name of the class to change, as returned by {@link Class#getName}
+ * @param method the name of the method to change, which covers all overloads and the lambdas in them
  * @param kind whether a call, a field read or the whole body is replaced
  * @param owner the class whose method is called or whose field is read; empty for the whole method
- * @param member that method or field; empty for the whole method
- * @param replacement the static method that replaces it, as {@code Class#method}; null to remove it, so that its result
- *     is zero or null
+ * @param member the name of the called method or the field; empty for the whole method
+ * @param replacement the static method to call instead, as {@code Class#method}. If null, the code is removed and
+ *     evaluates to zero or null
  */
 record Change(
         String type,
@@ -28,7 +29,7 @@ record Change(
         WHOLE
     }
 
-    /** Starts a change of this method. */
+    /** Starts building a change to the given method. */
     static Place in(String type, String method) {
         return new Place(type, method);
     }

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.regex.Pattern;
 
 /**
- * The test that must fail with a mutant, and pass without.
+ * A test that must fail with a mutant applied, and pass without it.
  *
  * <p>Immutable.
  *

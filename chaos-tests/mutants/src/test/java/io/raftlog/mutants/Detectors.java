@@ -8,7 +8,7 @@ import java.time.Duration;
 /** Tests that detect several mutants. */
 final class Detectors {
     static final Duration PURE = Duration.ofMinutes(1);
-    /** The timeout for tests with real Raft servers, which wait for real timeouts. */
+    /** The timeout for tests with real Raft servers, which do not run in virtual time. */
     static final Duration REPLICATED = Duration.ofMinutes(2);
     /** The package of the group coordinator. */
     static final String HOSTED = "io.raftlog.broker.group.hosted.";
@@ -19,41 +19,41 @@ final class Detectors {
     private Detectors() {}
 
     /** The test that simulates a whole partition in virtual time. */
-    static Detector simulation(String says) {
+    static Detector simulation(String expectedFailure) {
         return new Detector(
                 RAFT_LOG,
                 PARTITION + "PartitionSimulationProperties",
                 "acknowledgedRecordsAreThereOnceInOrderAndReadRecordsStay",
                 PURE,
-                says);
+                expectedFailure);
     }
 
     /** The test that crashes a replica on a disk that loses unsynced writes. */
-    static Detector crashes(String says) {
+    static Detector crashes(String expectedFailure) {
         return new Detector(
                 RAFT_LOG,
                 PARTITION + "CheckpointCrashProperties",
                 "aCrashAtAnyPointLosesNoAppliedOrReplicatedEntry",
                 PURE,
-                says);
+                expectedFailure);
     }
 
     /** A test with three real Raft servers. */
-    static Detector threeReplicas(String test, String says) {
-        return new Detector(RAFT_LOG, PARTITION + "ReplicatedPartitionTest", test, REPLICATED, says);
+    static Detector threeReplicas(String test, String expectedFailure) {
+        return new Detector(RAFT_LOG, PARTITION + "ReplicatedPartitionTest", test, REPLICATED, expectedFailure);
     }
 
-    static Detector settings(String test, String says) {
-        return new Detector(RAFT_LOG, RAFT + "host.RaftSettingsTest", test, PURE, says);
+    static Detector settings(String test, String expectedFailure) {
+        return new Detector(RAFT_LOG, RAFT + "host.RaftSettingsTest", test, PURE, expectedFailure);
     }
 
     /** The test that simulates two group coordinators in virtual time. */
-    static Detector coordinators(String says) {
+    static Detector coordinators(String expectedFailure) {
         return new Detector(
                 PARTITION_MANAGER,
                 HOSTED + "HostedGroupsProperties",
                 "whateverHappensNoOffsetGoesBackAndNoPartitionHasTwoOwners",
                 PURE,
-                says);
+                expectedFailure);
     }
 }

@@ -24,14 +24,14 @@ final class Fork {
     private final Path folder;
     private final Path agent;
 
-    /** @param folder for the results and the output of the processes */
+    /** @param folder the directory for the results and the output of the forked JVMs */
     Fork(Path folder) throws IOException {
         this.folder = folder.toAbsolutePath();
         Files.createDirectories(this.folder);
         this.agent = agent();
     }
 
-    /** A jar that only names the agent's class, which is on the class path. */
+    /** Writes the agent jar. It contains only a manifest, because the agent class is already on the class path. */
     private Path agent() throws IOException {
         Manifest manifest = new Manifest();
         manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
@@ -43,7 +43,7 @@ final class Fork {
         return jar;
     }
 
-    /** @param mutantId empty for the unchanged code */
+    /** @param mutantId the mutant to apply, or empty to run the unchanged code */
     Outcome run(Detector detector, Optional<String> mutantId) throws IOException, InterruptedException {
         Path directory = Files.createDirectories(folder.resolve(mutantId.orElse("none") + "-" + detector.method()));
         Path result = directory.resolve("result.properties");

@@ -7,8 +7,8 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param id a number, with a suffix if the number has several bugs
- * @param bug what is wrong, in one sentence
+ * @param id the mutant's number, such as {@code M6}. Variants of one bug have a suffix, as in {@code M5-seed}
+ * @param bug a one-sentence description of the bug
  * @param detectors the tests, each of which must detect the bug
  */
 record Mutant(String id, String bug, List<Change> changes, List<Detector> detectors) {

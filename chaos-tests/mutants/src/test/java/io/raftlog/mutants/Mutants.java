@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 /** All mutants, in the order of their numbers. The code of each bug is in a class named {@code *Bugs}. */
 final class Mutants {
     /**
-     * The numbers of all mutants. M24, a checker that misses an anomaly, is absent: the checker's fixtures cover it.
+     * The numbers of all mutants. M24 stood for a checker that misses an anomaly, and is covered by the checker's
+     * fixtures instead.
      */
     static final List<String> NUMBERS = List.of(
             "M1", "M2", "M3", "M4", "M5", "M6", "M7", "M8", "M9", "M10", "M11", "M12", "M13", "M14", "M15", "M16",
@@ -31,7 +32,7 @@ final class Mutants {
     private static final String METADATA = "io.raftlog.metadata.";
     private static final String RATIS_KEYS = "org.apache.ratis.server.RaftServerConfigKeys$";
 
-    /** Proves that a mutant whose target does not exist fails the tests. */
+    /** A mutant whose target does not exist, used to test that such a mutant is reported. */
     static final Mutant GONE = new Mutant(
             "GONE",
             "a change of code that does not exist",
@@ -61,21 +62,21 @@ final class Mutants {
                     simulation("missing|durable|was forced")),
             new Mutant(
                     "M3-async",
-                    "Ratis counts entries whose fsync has only begun",
+                    "Ratis acknowledges entries before their fsync has completed",
                     List.of(in(RAFT + "host.RaftSettings", "durability")
                             .calls(RATIS_KEYS + "Log", "setAsyncFlushEnabled")
                             .becomes(RAFT + "machine.RaftBugs#asyncFlush")),
                     settings("anEntryCountsOnlyOnceItIsForced", "asynchronous flush")),
             new Mutant(
                     "M3-unsafe",
-                    "Ratis counts entries that are not synced",
+                    "Ratis acknowledges entries without an fsync",
                     List.of(in(RAFT + "host.RaftSettings", "durability")
                             .calls(RATIS_KEYS + "Log", "setUnsafeFlushEnabled")
                             .becomes(RAFT + "machine.RaftBugs#unsafeFlush")),
                     settings("anEntryCountsOnlyOnceItIsForced", "unsafe flush")),
             new Mutant(
                     "M3-data",
-                    "entries count while their data is still being synced",
+                    "entries are acknowledged while their data is still being synced",
                     List.of(in(RAFT + "machine.RatisLogBackedStateMachine", "flush")
                             .calls(RAFT + "machine.DataFlusher", "run")
                             .becomes(RAFT + "machine.RaftBugs#begun")),
@@ -87,7 +88,7 @@ final class Mutants {
                             "applied before their data were forced")),
             new Mutant(
                     "M4",
-                    "records are served that are written and not applied",
+                    "records are served before they are committed",
                     List.of(
                             in(PARTITION + "PartitionReplica", "fetch")
                                     .calls(PARTITION + "HighWatermark", "offset")
@@ -322,14 +323,14 @@ final class Mutants {
                     "a leader returns the end offset without confirming its leadership again",
                     List.of(in(RAFT + "ratis.RatisGroup", "confirmLeadership")
                             .calls(RAFT + "transport.PeerTransport", "confirmLeadership")
-                            .becomes(RAFT + "machine.RaftBugs#unasked")),
+                            .becomes(RAFT + "machine.RaftBugs#unconfirmed")),
                     threeReplicas("aLeaderWithoutAMajorityReportsNoEndOffset", "to have failed")),
             new Mutant(
                     "M21",
                     "a deleted topic is recreated with its old id, and so with its Raft groups and directories",
                     List.of(in(METADATA + "TopicDecisions", "create")
                             .calls(METADATA + "MetadataDraft", "wasDeleted")
-                            .becomes(METADATA + "MetadataBugs#neverThere")),
+                            .becomes(METADATA + "MetadataBugs#neverDeleted")),
                     new Detector(
                             PARTITION_MANAGER,
                             METADATA + "MetadataProperties",
@@ -382,7 +383,7 @@ final class Mutants {
                             PURE,
                             " after term")),
             new Mutant(
-                    "M25-asked",
+                    "M25-unchecked",
                     "a vote is sent without checking the earlier votes of its term",
                     List.of(in(RAFT + "transport.PeerCalls", "vote")
                             .calls(RAFT + "transport.PeerCalls", "maySend")

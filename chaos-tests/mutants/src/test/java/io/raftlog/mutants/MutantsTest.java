@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MutantsTest {
     private static final Path FOLDER = Path.of("target/mutants");
     private static final List<String> REPORT = new ArrayList<>();
-    /** The outcome without a mutant, by test: one test may detect several mutants. */
+    /** Caches each test's outcome without a mutant, because one test may detect several mutants. */
     private static final Map<String, Outcome> BASELINES = new HashMap<>();
 
     private static Fork fork;

@@ -71,7 +71,7 @@ final class MutationAgent implements ClassFileTransformer {
         try {
             return mutate(name, bytes);
         } catch (IOException | RuntimeException e) {
-            // The JVM ignores exceptions of a transformer.
+            // Record the failure, because the JVM silently ignores exceptions from a transformer.
             failures.add(name + ": " + e);
             return null;
         }

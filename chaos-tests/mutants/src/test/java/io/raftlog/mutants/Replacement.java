@@ -58,7 +58,7 @@ record Replacement(String owner, String name, String descriptor) {
         };
     }
 
-    /** @param caller internal name of the class that calls; empty in a static method */
+    /** @param caller the internal name of the calling class; empty if the call is in a static method */
     void ofCall(MethodVisitor to, int opcode, String called, String calledDescriptor, String caller) {
         List<Type> arguments = new ArrayList<>();
         if (opcode != Opcodes.INVOKESTATIC) {
@@ -90,7 +90,7 @@ record Replacement(String owner, String name, String descriptor) {
         to.visitMethodInsn(Opcodes.INVOKESTATIC, owner, name, descriptor, false);
     }
 
-    /** Emits a whole body, which passes on the receiver and all parameters. */
+    /** Emits a method body that delegates to the replacement, passing the receiver and all parameters. */
     void asBody(MethodVisitor to, String type, boolean isStatic, String methodDescriptor) {
         List<Type> arguments = new ArrayList<>();
         if (!isStatic) {

@@ -28,12 +28,13 @@ final class SingleTestRunner {
 
     private SingleTestRunner() {}
 
-    /** @param args the file for the result, the test's class, its method */
+    /** @param args the result file, the test class and the test method */
     public static void main(String[] args) throws IOException {
         LauncherDiscoveryRequest request = LauncherDiscoveryRequestBuilder.request()
                 .selectors(selectClass(args[1]))
                 .filters(only(args[2]))
-                // Do not shrink a failure, because the first one is enough, and do not store it for the next run.
+                // Disable shrinking, because any failure is enough. Disable jqwik's failure database, so that runs are
+                // independent.
                 .configurationParameter("jqwik.shrinking.default", "OFF")
                 .configurationParameter("jqwik.database", "")
                 .build();

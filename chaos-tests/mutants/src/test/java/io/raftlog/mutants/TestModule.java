@@ -2,7 +2,7 @@ package io.raftlog.mutants;
 
 import java.nio.file.Path;
 
-/** Modules with tests. */
+/** The Maven modules that contain tests which detect mutants. */
 enum TestModule {
     CLIENT("client-sdk/client"),
     RAFT_LOG("raft-log"),

@@ -32,7 +32,7 @@ final class TransactionMutants {
                     lateCommit("aCommitOfAnEarlierCoordinatorDoesNotEndTheNextTransaction")),
             new Mutant(
                     "M15-offsets",
-                    "offsets of a transaction are committed with the one before it",
+                    "the offsets of a transaction are committed by the marker of the previous one",
                     List.of(in(HOSTED + "GroupLogPartition", "requireMatchingPhase")
                             .calls(HOSTED + "GroupLogPartition$OffsetTransactions", "has")
                             .becomes(HOSTED + "CoordinatorBugs#anyPhase")),
@@ -105,14 +105,14 @@ final class TransactionMutants {
                     markers("COMPLETE_COMMIT")),
             new Mutant(
                     "M28-tombstone",
-                    "an offset that was deleted comes back with an open transaction",
+                    "an open transaction restores a deleted offset",
                     List.of(in(HOSTED + "GroupLogPartition", "recordsOf")
                             .calls(HOSTED + "PendingRecords", "replace")
                             .becomes(HOSTED + "CoordinatorBugs#ignoresTombstones")),
                     offsets()),
             new Mutant(
                     "M28-order",
-                    "after a failover the offset of the transaction that ended last counts",
+                    "after a failover, the offset that was committed last wins instead of the one written last",
                     List.of(in(HOSTED + "PendingRecords", "commit")
                             .calls(HOSTED + "PendingRecords", "replace")
                             .isLeftOut()),
@@ -130,23 +130,23 @@ final class TransactionMutants {
 
     private TransactionMutants() {}
 
-    /** The test that compares a partition with three producers to a model that keeps every batch. */
-    private static Detector openTransactions(String says) {
+    /** Returns the test that runs three transactional producers against a partition and compares it with a model. */
+    private static Detector openTransactions(String expectedFailure) {
         return new Detector(
                 RAFT_LOG,
                 PARTITION + "TransactionStateProperties",
                 "openTransactionsAreThoseWithoutAMarker",
                 PURE,
-                says);
+                expectedFailure);
     }
 
-    private static Detector compactedTransactions(String says) {
+    private static Detector compactedTransactions(String expectedFailure) {
         return new Detector(
                 RAFT_LOG,
                 "io.raftlog.log.TransactionalLogProperties",
                 "compactionKeepsTheLatestCommittedValueOfEachKey",
                 PURE,
-                says);
+                expectedFailure);
     }
 
     private static Detector offsets() {
@@ -163,12 +163,12 @@ final class TransactionMutants {
                 PARTITION_MANAGER, "io.raftlog.metadata.TransactionSendersTest", test, PURE, "Transactions\\[replies");
     }
 
-    private static Detector markers(String says) {
+    private static Detector markers(String expectedFailure) {
         return new Detector(
                 PARTITION_MANAGER,
                 "io.raftlog.broker.transaction.TransactionMarkersTest",
                 "aTransactionIsOverOnceEachPartitionHasItsMarker",
                 PURE,
-                says);
+                expectedFailure);
     }
 }

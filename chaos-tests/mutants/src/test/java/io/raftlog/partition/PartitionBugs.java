@@ -11,7 +11,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Bugs of a partition. */
+/** Injected bugs in the partition replica. */
 public final class PartitionBugs {
     private PartitionBugs() {}
 
@@ -61,7 +61,7 @@ public final class PartitionBugs {
         return file.read().map(PartitionBugs::stripped);
     }
 
-    /** Answers a retried batch with the partition's end offset instead of the batch's original offset. */
+    /** Acknowledges a retried batch with the partition's end offset instead of the batch's original offset. */
     public static Admission admittedAtTheEnd(ProducerSequence sequence, BatchMeta batch, PartitionState state) {
         Admission admission = sequence.admit(batch);
         return admission instanceof Admission.Duplicate ? new Admission.Duplicate(state.nextOffset()) : admission;
@@ -94,7 +94,7 @@ public final class PartitionBugs {
         return true;
     }
 
-    /** Randomly forgets a producer when it appends. */
+    /** Occasionally forgets a producer's state when one of its batches is appended. */
     public static @Nullable Object removeAndSometimesForget(Map<?, ?> producers, Object id) {
         Object removed = producers.remove(id);
         return new Random().nextInt(20) == 0 ? null : removed;

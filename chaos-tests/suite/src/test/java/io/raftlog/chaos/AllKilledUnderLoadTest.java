@@ -71,13 +71,13 @@ class AllKilledUnderLoadTest {
         assertThat(readAll()).containsAll(acknowledged);
     }
 
-    /** Sends without waiting; writes in flight are torn at random positions when the nodes die. */
+    /** Sends records asynchronously and kills all nodes, so that writes in flight are torn at random positions. */
     private void writeUntilKilled() throws InterruptedException {
-        var enough = new CountDownLatch(ACKNOWLEDGED_BEFORE_KILL);
+        var acknowledgements = new CountDownLatch(ACKNOWLEDGED_BEFORE_KILL);
         var killed = new AtomicBoolean();
-        var writer = new Thread(() -> write(enough, killed), "writer");
+        var writer = new Thread(() -> write(acknowledgements, killed), "writer");
         writer.start();
-        assertThat(enough.await(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        assertThat(acknowledgements.await(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isTrue();
         var killers = new ArrayList<Thread>();
         for (int node = 1; node <= NODES; node++) {
             int victim = node;
@@ -95,12 +95,12 @@ class AllKilledUnderLoadTest {
     /**
      * Writes until the kill and ignores failed sends: on a busy machine, a record may time out even before the kill.
      */
-    private void write(CountDownLatch enough, AtomicBoolean killed) {
+    private void write(CountDownLatch acknowledgements, AtomicBoolean killed) {
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers());
                 Producer<byte[], String> producer = client.producer(Serdes.bytes(), Serdes.string())
                         .batchBytes(16_384)
                         .bufferBytes(1 << 20)
-                        // Closing the producer waits this long for the records in flight.
+                        // Keep the delivery timeout short, because close() waits for the records in flight.
                         .deliveryTimeout(Duration.ofSeconds(2))
                         .build()) {
             while (!killed.get()) {
@@ -109,7 +109,7 @@ class AllKilledUnderLoadTest {
                         .whenComplete((record, failure) -> {
                             if (failure == null) {
                                 acknowledged.add(value);
-                                enough.countDown();
+                                acknowledgements.countDown();
                             }
                         });
             }

@@ -67,7 +67,8 @@ class ArchitectureRules {
             Map.entry("chaos", "chaos-tests"));
 
     /**
-     * The subpackages of {@code io.raftlog.broker}, from the top layer down. That package itself wires them together.
+     * The subpackages of {@code io.raftlog.broker}, from the top layer down. The classes in {@code io.raftlog.broker}
+     * itself wire the layers together.
      */
     private static final List<List<String>> NODE_LAYERS = List.of(
             List.of("metrics"),
@@ -93,7 +94,9 @@ class ArchitectureRules {
             .withImportOption(NO_TEST_JARS)
             .importPackages("io.raftlog");
 
-    /** The chaos tests count as a module, although they are test classes. */
+    /**
+     * The production classes and the chaos tests. The module diagram shows the chaos tests as a module of their own.
+     */
     private static final JavaClasses PRODUCTION_AND_CHAOS = new ClassFileImporter()
             .withImportOption(location -> ImportOption.Predefined.DO_NOT_INCLUDE_TESTS.includes(location)
                     || location.contains("/io/raftlog/chaos/"))
@@ -101,7 +104,7 @@ class ArchitectureRules {
             .importPackages("io.raftlog");
 
     @Test
-    void onlyTheRaftPackageKnowsRatis() {
+    void onlyTheRaftPackageImportsRatis() {
         noClasses()
                 .that()
                 .resideOutsideOfPackage("io.raftlog.raft..")
@@ -196,8 +199,8 @@ class ArchitectureRules {
     }
 
     /**
-     * There are two exceptions. The package {@code peer} serves other nodes, not clients. {@code KafkaGroups} is the
-     * handler for Kafka's group messages, whose types the API must not know.
+     * Two exceptions are allowed. The {@code peer} listener serves other nodes, not clients. {@code KafkaGroups}
+     * handles Kafka's group messages directly, because the API layer must not depend on Kafka's types.
      */
     @Test
     void listenersUseOnlyTheApiAndValues() {
@@ -207,7 +210,7 @@ class ArchitectureRules {
                         "io.raftlog.broker.cluster..",
                         "io.raftlog.broker.storage..",
                         "io.raftlog.broker.halt..")
-                .and(DescribedPredicate.describe("are no values", type -> !isValue(type)))
+                .and(DescribedPredicate.describe("are not value types", type -> !isValue(type)))
                 .and(DescribedPredicate.not(simpleName("KafkaGroups")));
         noClasses()
                 .that()
@@ -248,7 +251,7 @@ class ArchitectureRules {
         othersUseOnly("io.raftlog.broker", "io.raftlog.broker", "io.raftlog.broker.config", "io.raftlog.broker.halt");
     }
 
-    /** Compaction is a package of its own and rewrites segments; nothing else outside may touch them. */
+    /** The segment classes are public only because compaction, a subpackage of the log, rewrites segments. */
     @Test
     void onlyTheLogPackageUsesSegments() {
         noClasses()
@@ -286,7 +289,7 @@ class ArchitectureRules {
     }
 
     @Test
-    void onlyTheEntryPointOfThePublicClientKnowsItsImplementation() {
+    void onlyTheEntryPointOfThePublicClientDependsOnItsImplementation() {
         noClasses()
                 .that()
                 .resideInAnyPackage(PUBLIC_CLIENT)
@@ -299,7 +302,7 @@ class ArchitectureRules {
     }
 
     @Test
-    void thePublicClientShowsNoTransportType() {
+    void thePublicClientExposesNoTransportType() {
         methods()
                 .that()
                 .areDeclaredInClassesThat(resideInAnyPackage(PUBLIC_CLIENT))

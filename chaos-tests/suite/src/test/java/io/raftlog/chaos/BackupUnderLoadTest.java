@@ -30,14 +30,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A backup is taken while producers write and a group commits. What was acknowledged before it began is in the cluster
- * to which it is restored, at the same offsets.
+ * Takes a backup while a producer writes and a group commits. Every record and offset that was acknowledged before the
+ * backup began must be in the restored cluster, at the same offsets.
  */
 @LongRunning("two clusters of three nodes; BackupCommandsTest runs in CI")
 class BackupUnderLoadTest {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final int RECORDS_BEFORE_BACKUP = 20_000;
-    /** Limits the records in flight, and so the memory of the test. */
+    /** Limits the records in flight, which bounds the test's memory use. */
     private static final int MAX_IN_FLIGHT = 100;
 
     private static final int PARTITIONS = 3;
@@ -77,7 +77,7 @@ class BackupUnderLoadTest {
                 @Override
                 public void warn(String line) {}
             });
-            assertThat(count(acknowledged)).as("written meanwhile").isGreaterThan(count(before));
+            assertThat(count(acknowledged)).as("records written during the backup").isGreaterThan(count(before));
 
             stopped.set(true);
             writer.join();

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills nodes and members of a group, and suspends members until they are replaced. Each input record must still be
+ * Kills nodes and group members, and suspends members until the group evicts them. Each input record must still be
  * processed exactly once.
  */
 @LongRunning("a soak with random kills; ScenarioTest checks transactions in CI")
@@ -98,7 +98,7 @@ class ExactlyOnceTest {
         }
     }
 
-    /** What the members have printed. */
+    /** Returns the combined output of all member processes. */
     private String memberOutput() {
         try (Stream<Path> files = Files.list(directory)) {
             StringBuilder all = new StringBuilder();
@@ -141,7 +141,7 @@ class ExactlyOnceTest {
     private void injectFaults(LocalCluster cluster, RaftlogClient client) throws Exception {
         long end = System.nanoTime() + Duration.ofSeconds(SECONDS).toNanos();
         int first = random.nextInt(3);
-        // Each kind of fault runs at least once, however long that takes.
+        // Inject each of the three kinds of fault at least once, even if the time is up.
         for (int fault = first; fault < first + 3 || System.nanoTime() - end < 0; fault++) {
             pause(500 + random.nextInt(2_000));
             switch (fault % 3) {
@@ -162,8 +162,8 @@ class ExactlyOnceTest {
     }
 
     /**
-     * Suspends a member in an open transaction until its partitions are reassigned. It then resumes that transaction
-     * with offsets of partitions that it no longer owns.
+     * Suspends a member during a transaction, and resumes it after its partitions were reassigned. The member then
+     * tries to commit offsets of partitions that it no longer owns.
      */
     private static void suspendUntilReplaced(RaftlogClient client, Process member) throws Exception {
         String clientId = SummingMember.clientId(member.toHandle());
@@ -172,7 +172,7 @@ class ExactlyOnceTest {
         soon.until(() -> {
             boolean writes = hasOpenTransaction(client, clientId);
             signal(writes ? "STOP" : "CONT", member);
-            // The transaction may have ended just before the signal.
+            // Check again, because the transaction may have ended just before the signal arrived.
             return writes && hasOpenTransaction(client, clientId);
         });
         soon.until(() -> {

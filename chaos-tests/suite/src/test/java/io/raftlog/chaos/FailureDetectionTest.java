@@ -30,8 +30,8 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three node processes whose Raft election timeout is ten minutes, so that only failover elections can replace a
- * leader.
+ * Tests failure detection with three node processes. The Raft election timeout is set to ten minutes, so that only the
+ * failure detector can trigger an election.
  */
 @Slow("kills node processes and waits for elections")
 class FailureDetectionTest {

@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Members of a group join and leave while node processes are killed: every record is delivered, none is skipped, and no
- * committed offset goes back.
+ * Members of a consumer group join and leave while node processes are killed. Every record must be delivered, and no
+ * committed offset may decrease.
  */
 @LongRunning("a soak with random kills; ScenarioTest checks groups in CI")
 class GroupChaosTest {
@@ -70,7 +70,7 @@ class GroupChaosTest {
     }
 
     @Test
-    void everyRecordIsDeliveredAndNoOffsetGoesBack() throws Exception {
+    void everyRecordIsDeliveredAndNoCommittedOffsetDecreases() throws Exception {
         System.out.println("raftlog.seed=" + SEED);
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
             client.admin()
@@ -138,7 +138,7 @@ class GroupChaosTest {
         }
     }
 
-    /** Runs one member after the other, each for a few seconds. The last one runs until the test ends. */
+    /** Runs a series of members that each leave after a few seconds. The last one stays until the test ends. */
     private void churn(RaftlogClient client, int number) {
         Random random = new Random(SEED + number);
         long end = System.nanoTime() + Duration.ofSeconds(SECONDS).toNanos();
@@ -210,7 +210,7 @@ class GroupChaosTest {
                     each.committed().ifPresent(offset -> witness.committed(each.partition(), offset));
                 }
             } catch (CompletionException e) {
-                // There is no coordinator at the moment, or no group yet.
+                // The coordinator is unavailable, or the group does not exist yet. Keep polling.
             }
         }
     }

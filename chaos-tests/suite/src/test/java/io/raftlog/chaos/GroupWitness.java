@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * <p>Thread-safe.
  */
 final class GroupWitness {
-    /** What one member reads of one partition, from assignment to revocation. */
+    /** A member's position in one partition, which lasts from assignment to revocation. */
     static final class Ownership {
         private long next = -1;
     }
@@ -48,7 +48,7 @@ final class GroupWitness {
         }
     }
 
-    /** A committed offset must never decrease, nor pass a record that was not delivered. */
+    /** Checks a committed offset. It must not decrease, and all records below it must have been delivered. */
     synchronized void committed(TopicPartition partition, long offset) {
         long before = committed.getOrDefault(partition, 0L);
         if (offset < before) {

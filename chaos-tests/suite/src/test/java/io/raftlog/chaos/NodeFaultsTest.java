@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Records survive when the three node processes are killed, paused and restarted. */
+/** Checks that no record is lost when node processes are killed, paused and restarted. */
 @LongRunning("a soak that kills, pauses and restarts every node; ScenarioTest has these faults in CI")
 class NodeFaultsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
@@ -164,7 +164,7 @@ class NodeFaultsTest {
     }
 
     @Test
-    void aPausedLeaderIsReplacedAndDoesNoHarmWhenResumed() throws Exception {
+    void aPausedLeaderIsReplacedAndNoRecordIsLostWhenItResumes() throws Exception {
         int records = 3_000;
         int leader = description()
                 .partitions()
@@ -250,7 +250,7 @@ class NodeFaultsTest {
         return sent;
     }
 
-    /** Reads the topic to its end, and at least {@code records} records. */
+    /** Reads the topic to its end offset, but at least {@code records} records, and returns the values by key. */
     private Map<String, List<String>> consumeByKey(int records) {
         var consumed = new HashMap<String, List<String>>();
         int count = 0;

@@ -55,9 +55,9 @@ class ScenarioTest {
         assertValid(fault(FaultKind.KILL, 1), fault(FaultKind.PAUSE, 5), fault(FaultKind.CUT, 6));
     }
 
-    /** The leader of the metadata coordinates all groups. */
+    /** The metadata leader is also the coordinator of all groups. */
     @Test
-    void aLeaderAndTheCoordinatorAreKilledUnderKafkasOwnClients() throws Exception {
+    void aLeaderAndTheCoordinatorAreKilledWithKafkaClients() throws Exception {
         assertValid(
                 LAYOUT,
                 cluster -> Testbed.of(cluster, SEED),

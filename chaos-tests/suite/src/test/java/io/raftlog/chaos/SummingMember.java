@@ -15,8 +15,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A program for {@link ExactlyOnceTest}. It copies each number together with the running sum of its partition. The sums
- * are stored only in the copies, so a copy that is missing, duplicated or visible too late makes all later sums wrong.
+ * The group member process of {@link ExactlyOnceTest}. For each input number, it writes the number and the running sum
+ * of its partition. The sum is stored only in the output topic, so an output record that is lost, duplicated or visible
+ * too late makes all later sums wrong.
  */
 final class SummingMember {
     static final String NUMBERS = "numbers";
@@ -38,7 +39,7 @@ final class SummingMember {
         }
     }
 
-    /** @param args the cluster's addresses */
+    /** @param args the bootstrap servers, as the only argument */
     public static void main(String[] args) {
         var text = Serdes.string();
         ClientConfig config = ClientConfig.of(args[0]).withClientId(clientId(ProcessHandle.current()));
@@ -72,7 +73,7 @@ final class SummingMember {
         return "summing-" + process.pid();
     }
 
-    /** The sum in the last copy; 0 if there is none. */
+    /** Returns the sum in the partition's last output record, or 0 if there is none. */
     private static long lastSum(RaftlogClient client, int partition) {
         TopicPartition copies = new TopicPartition(SUMS, partition);
         long last = 0;

@@ -41,10 +41,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades nodes from the previous version, and rolls them back. That version supports one cluster level less, and
- * refuses the data formats of the current level.
+ * Upgrades nodes from a simulated previous version, and rolls them back. The previous version supports only the next
+ * lower cluster level, and rejects data in the formats of the current level.
  */
-@LongRunning("minutes of rolling restarts; ClusterLevelTest has the rules of levels in CI")
+@LongRunning("minutes of rolling restarts; ClusterLevelTest checks cluster levels in CI")
 class UpgradeTest {
     private static final long SEED = 20_26;
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
@@ -53,8 +53,8 @@ class UpgradeTest {
     private Path folder;
 
     @Test
-    void nodesGoToThisVersionAndBackUntilTheLevelIsRaised() throws Exception {
-        Path before = distributionOfTheVersionBefore(folder.resolve("before"));
+    void anUpgradeCanBeRolledBackUntilTheLevelIsRaised() throws Exception {
+        Path before = previousVersionDistribution(folder.resolve("before"));
         LocalCluster cluster =
                 LocalCluster.create(folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(22_951));
         try (Testbed testbed = Testbed.of(cluster, SEED)) {
@@ -127,13 +127,13 @@ class UpgradeTest {
     }
 
     /** A distribution with the classes of this build, limited to the previous cluster level. */
-    private static Path distributionOfTheVersionBefore(Path directory) throws IOException {
+    private static Path previousVersionDistribution(Path directory) throws IOException {
         Files.createDirectories(directory.resolve("lib"));
         Files.createDirectories(directory.resolve("conf"));
         String classPath = NodeClassPath.ofThisBuild();
         Path jar = directory.resolve("lib/raftlog-cli-before.jar");
         if (classPath.contains(File.pathSeparator)) {
-            writeJarThatNames(classPath.split(File.pathSeparator), jar);
+            writeManifestJar(classPath.split(File.pathSeparator), jar);
         } else {
             Files.createSymbolicLink(jar, Path.of(classPath));
         }
@@ -141,7 +141,7 @@ class UpgradeTest {
         return directory;
     }
 
-    private static void writeJarThatNames(String[] classPath, Path jar) throws IOException {
+    private static void writeManifestJar(String[] classPath, Path jar) throws IOException {
         var manifest = new Manifest();
         manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
         manifest.getMainAttributes()

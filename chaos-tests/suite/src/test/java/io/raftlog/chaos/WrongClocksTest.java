@@ -31,8 +31,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three node processes whose clocks jump by more than a topic's retention time. */
-@LongRunning("a cluster whose clocks jump, which takes a C compiler")
+/** Tests three node processes whose clocks jump by more than a topic's retention time. */
+@LongRunning("a cluster whose clocks jump, which needs a C compiler")
 class WrongClocksTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final Duration RETENTION = Duration.ofDays(7);
@@ -41,7 +41,7 @@ class WrongClocksTest {
     private static final List<Integer> NODES = List.of(1, 2, 3);
     /** A topic with a long retention time. */
     private static final String LEDGER = "ledger";
-    /** A topic with a very short retention time: its deletions show that retention has run. */
+    /** A topic with a very short retention time. The deletion of its records shows that a retention check has run. */
     private static final String TICKER = "ticker";
     /**
      * How many retention checks to wait for. One is not enough: a check may be in progress when a clock jumps, and it
@@ -57,7 +57,7 @@ class WrongClocksTest {
 
     @BeforeEach
     void startCluster() {
-        assumeTrue(FaultKind.CLOCK.unavailable().isEmpty(), () -> "no clocks: " + FaultKind.CLOCK.unavailable());
+        assumeTrue(FaultKind.CLOCK.unavailable().isEmpty(), () -> "clock faults are unavailable: " + FaultKind.CLOCK.unavailable());
         LocalCluster cluster = LocalCluster.create(
                 folder.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT
@@ -85,7 +85,8 @@ class WrongClocksTest {
     void retentionFollowsTheMajorityOfClocksAndAWrongClockIsReported() {
         write(LEDGER);
 
-        // Avoid two forward jumps in a row: a node might not yet know that the first clock is correct again.
+        // Avoid two forward jumps in a row. A node with a stale reading of the first clock would see a majority that is
+        // ahead.
         for (ClockJump jump : List.of(new ClockJump(1, AHEAD), new ClockJump(2, BACK), new ClockJump(3, AHEAD))) {
             jump.inject(testbed);
             awaitNodesWithWrongClocks(Set.of(jump.node()));

@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Three node processes, some with their own disk. Topics are written during disk faults, and then checked record by
- * record.
+ * A cluster of three node processes for disk fault tests. Nodes can have their own loop device. Tests write topics
+ * during the faults, and then check them record by record.
  *
  * <p>Confined to one thread.
  */
@@ -41,7 +41,7 @@ final class DiskCluster implements AutoCloseable {
                 LocalCluster.Layout.DEFAULT.withFirstPort(firstPort).withConfig(config));
     }
 
-    /** Must be called before the node's first start. */
+    /** Creates a loop device for the node's data directory. Must be called before the node's first start. */
     LoopDisk giveDisk(int node, long bytes) {
         LoopDisk disk = LoopDisk.create(
                 folder.resolve("disk-" + node),
@@ -140,7 +140,7 @@ final class DiskCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        // A running node would keep its disk busy.
+        // Stop the nodes first, because a disk with open files cannot be unmounted.
         nodes.stop();
         disks.values().forEach(LoopDisk::close);
         nodes.destroy();

@@ -25,14 +25,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One disk of three fills up or fails while records are written: writing continues, and the node reports the problem.
+ * The disk of one of three nodes fills up or fails while records are written. Writes must continue, and the node must
+ * report the problem.
  */
 @Slow("a cluster on disks that fail")
 class DiskFaultsTest {
     private static final int RECORDS = 60_000;
     private static final int FAULTY_NODE = 2;
     private static final long MIB = 1 << 20;
-    /** A generous bound for one failover. The benchmarks measure how long a failover really takes. */
+    /** A generous upper bound for the duration of one failover. This test is not a benchmark. */
     private static final Duration ONE_FAILOVER = Duration.ofSeconds(30);
 
     @TempDir
@@ -40,9 +41,9 @@ class DiskFaultsTest {
 
     @LongRunning("fills a disk three times")
     @Test
-    void aNodeThatRunsOutOfSpaceStopsAndComesBackOnceThereIsSome() throws Exception {
-        assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no disk to fill: " + LoopDisk.unavailable());
-        // With the lowest free space limit, the node does not refuse records in time, and really runs out of space.
+    void aNodeWithAFullDiskHaltsAndRestartsOnceSpaceIsFreed() throws Exception {
+        assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no loop devices: " + LoopDisk.unavailable());
+        // Set the free space limit to its minimum, so that the node really runs out of space before it rejects writes.
         Map<String, String> config = Map.of("disk.free.min.bytes", "1", "segment.bytes", "1048576");
         try (DiskCluster cluster = new DiskCluster(folder, 22_501, config)) {
             LoopDisk disk = cluster.giveDisk(FAULTY_NODE, 128 * MIB);
@@ -84,8 +85,9 @@ class DiskFaultsTest {
 
     @Test
     void aNodeShortOfSpaceRefusesNewRecordsButServesAndRecoversByItself() throws Exception {
-        assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no disk to fill: " + LoopDisk.unavailable());
-        // The balancer runs often, and must not return leaderships to the node that is short of space.
+        assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no loop devices: " + LoopDisk.unavailable());
+        // Run the leader balancer often, to check that it does not move leadership back to the node that is low on
+        // space.
         Map<String, String> config =
                 Map.of("disk.free.min.bytes", Long.toString(64 * MIB), "leader.balance.interval.ms", "100");
         try (DiskCluster cluster = new DiskCluster(folder, 22_601, config)) {
@@ -112,7 +114,7 @@ class DiskFaultsTest {
 
     @Test
     void aNodeStopsAfterAFailedFsyncAndRejoins() throws Exception {
-        assumeTrue(SystemCallFault.unavailable().isEmpty(), () -> "no call to fail: " + SystemCallFault.unavailable());
+        assumeTrue(SystemCallFault.unavailable().isEmpty(), () -> "cannot inject faults: " + SystemCallFault.unavailable());
         try (DiskCluster cluster = new DiskCluster(folder, 22_701, Map.of())) {
             cluster.start();
             try (DiskCluster.Writing writing = cluster.new Writing("orders", RECORDS)) {

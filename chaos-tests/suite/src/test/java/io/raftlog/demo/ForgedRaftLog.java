@@ -14,16 +14,16 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
-/** The open segment of a Raft log, to which a test can append an entry that no leader would have accepted. */
+/** Edits the open segment of a Raft log, so that a test can append an entry that no leader would have accepted. */
 record ForgedRaftLog(Path group) {
     private static final int HEADER_BYTES = 8;
 
-    /** The complete entries. The node may be running: a partly written entry is omitted. */
+    /** Returns the entries of the segment. A partly written last entry is omitted, because the node may be running. */
     List<LogEntryProto> entries() throws IOException {
         return read().entries();
     }
 
-    /** @param written the used part of the file */
+    /** @param written the bytes of the file up to the end of the last complete entry */
     private record Content(List<LogEntryProto> entries, ByteBuffer written) {}
 
     private Content read() throws IOException {
@@ -55,8 +55,8 @@ record ForgedRaftLog(Path group) {
     }
 
     /**
-     * Adds the last command once more, as the next entry, and a metadata entry that commits it. The files stay
-     * consistent, but the command cannot be applied, because the partition has advanced.
+     * Appends a copy of the last command, and a metadata entry that commits the copy. The Raft log remains well-formed,
+     * but the copy cannot be applied, because the partition's end offset has advanced.
      *
      * @return the index of the added entry
      */

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** All three replicas of a partition have a Raft entry that cannot be applied. */
+/** Tests how the nodes halt if all three replicas of a partition have a Raft entry that cannot be applied. */
 @LongRunning("a cluster that is restarted several times")
 class PoisonedEntryTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
@@ -57,7 +57,7 @@ class PoisonedEntryTest {
 
     @Test
     void everyNodeHaltsOnceNamesTheEntryAndStaysDown() throws Exception {
-        String partition = writeSome();
+        String partition = writeRecord();
         List<ForgedRaftLog> logs = raftLogs(partition);
         await().atMost(DEADLINE).until(() -> allEqual(logs));
         long poisoned = 0;
@@ -135,7 +135,7 @@ class PoisonedEntryTest {
     }
 
     /** @return the id of the partition's Raft group */
-    private String writeSome() throws IOException {
+    private String writeRecord() throws IOException {
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
             client.admin()
                     .createTopic(NewTopic.of("orders").withPartitions(1).withReplicationFactor(NODES))
@@ -149,7 +149,7 @@ class PoisonedEntryTest {
             return partitions
                     .map(path -> path.getFileName().toString())
                     .reduce((one, other) -> {
-                        throw new AssertionError("one partition was made, here are " + one + " and " + other);
+                        throw new AssertionError("expected one partition, but found " + one + " and " + other);
                     })
                     .orElseThrow();
         }

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The power of all three nodes is cut at the same moment, several times, while records are written. The nodes restart
- * with only the synced data, and every acknowledged record must be there, once and in order.
+ * Cuts the power of all three nodes at once, several times, while records are written. The nodes restart with only the
+ * synced data. Every acknowledged record must still exist, exactly once and in order.
  *
- * <p>{@code -Draftlog.power.cuts=20} runs more cuts, {@code -Draftlog.seed} repeats their timing.
+ * <p>{@code -Draftlog.power.cuts=20} sets the number of cuts. {@code -Draftlog.seed} reproduces their timing.
  */
 @Slow("a cluster that loses power")
 class PowerCutTest {
@@ -33,7 +33,7 @@ class PowerCutTest {
 
     @Test
     void nothingAcknowledgedIsLostWhenAllThreeNodesLosePower() throws Exception {
-        assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no power to cut: " + LoopDisk.unavailable());
+        assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no loop devices: " + LoopDisk.unavailable());
         Random random = new Random(SEED);
         List<DiskCluster.Writing> written = new ArrayList<>();
         try (DiskCluster cluster = new DiskCluster(folder, 22_401, Map.of("segment.bytes", "1048576"))) {
@@ -55,7 +55,7 @@ class PowerCutTest {
                 writing.assertEverythingIsThereOnce();
 
                 System.out.printf(
-                        "power cut %d of %d (seed %d): after %d acknowledged; ready again in %d ms; all %d there%n",
+                        "power cut %d of %d (seed %d): after %d acknowledged; ready again in %d ms; all %d found%n",
                         cut, CUTS, SEED, before, startMs, writing.acknowledged());
             }
             for (DiskCluster.Writing writing : written) {

@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Class data sharing makes starts fast. The JVM silently ignores an archive that is missing or does not match. */
+/**
+ * Checks that the class data sharing archives, which speed up startup, are used. The JVM silently ignores an archive
+ * that is missing or does not match.
+ */
 class ClassArchivesTest {
     private static final long DEADLINE_SECONDS = 60;
     private static final String MAPPED = "source: shared objects file (top)";
@@ -19,14 +22,14 @@ class ClassArchivesTest {
     Path folder;
 
     @Test
-    void commandsAndNodesMapWhatTheBuildHasDumped() throws Exception {
+    void commandsAndNodesUseTheClassArchivesOfTheBuild() throws Exception {
         assumeTrue(Repository.distribution().isPresent(), "only mvn verify packages the distribution");
         Path distribution = Repository.distribution().orElseThrow();
         Path dumped = distribution.resolveSibling("class-archives.log");
         assumeTrue(Files.exists(dumped), "only mvn -P full verify dumps class archives");
         Path launcher = distribution.resolve("bin/raftlog");
 
-        assertThat(dumped).content().as("what the training run waits for").doesNotContain("raftlog: no ");
+        assertThat(dumped).content().as("the output of the training run").doesNotContain("raftlog: no ");
         assertThat(run(launcher, "version"))
                 .containsPattern("io\\.raftlog\\.tools\\.cli\\.Main .*\\Q" + MAPPED + "\\E");
         assertThat(run(launcher, "server", "start", "--help"))

@@ -9,7 +9,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** The README's Java for Kafka's own client, word for word between the two markers. */
+/** The README's example for Kafka's Java client. The code between the two markers must match the README exactly. */
 final class KafkaReadmeExample {
     private KafkaReadmeExample() {}
 

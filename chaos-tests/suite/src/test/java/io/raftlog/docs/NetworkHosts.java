@@ -18,17 +18,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Machines named rl1, rl2 and so on, simulated with network, process and mount namespaces. The working directory has a
- * raftlog archive whose launcher runs the current build. What is written to {@code /etc}, {@code /opt},
- * {@code /usr/local} and {@code /var} is in memory, and is lost with the machine. Needs root; {@link #unavailable} says
- * what is missing.
+ * Simulates machines named rl1, rl2 and so on, using network, process and mount namespaces. Each machine's working
+ * directory contains a raftlog archive whose launcher runs the current build. Changes to {@code /etc}, {@code /opt},
+ * {@code /usr/local} and {@code /var} are kept in memory, and discarded with the machine. Requires root; see
+ * {@link #unavailable}.
  *
  * <p>Confined to one thread.
  */
 final class NetworkHosts implements AutoCloseable {
     private static final long DEADLINE_SECONDS = 150;
 
-    /** The machine's init process. It exits when its standard input closes, which ends all its processes. */
+    /**
+     * The script of a machine's init process. It exits when its standard input is closed, which kills all processes of
+     * the machine.
+     */
     private static final String MACHINE = """
             mount -t tmpfs tmpfs "$1"
             for folder in etc opt usr/local var; do
@@ -43,7 +46,7 @@ final class NetworkHosts implements AutoCloseable {
             exec cat
             """;
 
-    /** A stand-in for {@code systemctl} that supports what docs/operations.md does with the raftlog unit. */
+    /** A fake {@code systemctl} that supports only the commands used in docs/operations.md. */
     private static final String SYSTEMCTL = """
             #!/bin/sh
             set -eu
@@ -52,7 +55,7 @@ final class NetworkHosts implements AutoCloseable {
             case "$*" in
             *stop* | *restart* | disable*)
                 kill "$(cat $pid)"
-                # Nothing here removes the entry of an ended process.
+                # This namespace's init does not reap children, so a zombie counts as stopped.
                 while grep -qs '^State:.[^Z]' "/proc/$(cat $pid)/status"; do sleep 0.1; done
                 ;;
             esac
@@ -75,13 +78,13 @@ final class NetworkHosts implements AutoCloseable {
         this.cables = cables;
     }
 
-    /** Why such machines cannot be created here; empty if they can. */
+    /** Returns the reason why machines cannot be simulated on this host, or empty if they can. */
     static Optional<String> unavailable() {
         return NodeCables.unavailable()
                 .or(() -> SystemTool.missingFor("creating machines", List.of("unshare", "nsenter", "mount")));
     }
 
-    /** @param folder for the machines' files */
+    /** @param folder the directory for the machines' files */
     static NetworkHosts on(Path folder, int count) throws IOException {
         writeArchive(folder.resolve("raftlog-1"));
         var hosts = new NetworkHosts(folder, NodeCables.create(count));
@@ -134,7 +137,7 @@ final class NetworkHosts implements AutoCloseable {
         addresses.putIfAbsent(name, place(number).host());
         String line = machine.inputReader().readLine();
         if (!(name + " is on").equals(line)) {
-            throw new IOException("no machine " + name + ": " + line);
+            throw new IOException("cannot start machine " + name + ": " + line);
         }
     }
 
@@ -191,7 +194,7 @@ final class NetworkHosts implements AutoCloseable {
         return Objects.requireNonNull(addresses.get(machine), machine);
     }
 
-    /** Gives the machine another address, and updates its name on all machines. */
+    /** Changes the machine's IP address, and updates {@code /etc/hosts} on all machines. */
     void move(String machine) {
         String old = address(machine);
         int dot = old.lastIndexOf('.') + 1;

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node of the distribution cannot load the fault injector, the checker or the demo, however it is started. */
+/**
+ * Checks that the fault injector, the checker and the demo are not on a node's class path, however the node is started.
+ */
 class NodeClassPathTest {
     private static final List<Class<?>> VERIFY = List.of(Testbed.class, Checker.class, Demo.class, Verification.class);
 

@@ -15,12 +15,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** NOTICE lists exactly the redistributed jars, and the distribution has the licence texts that they require. */
+/**
+ * Checks that NOTICE lists exactly the redistributed jars, and that the distribution has the licence texts that they
+ * require.
+ */
 class NoticeRules {
     /** A line of NOTICE: {@code group: artifact, artifact (a remark)}, indented by two spaces. */
     private static final Pattern LINE = Pattern.compile("^  [a-z0-9.-]+: (.+)$", Pattern.MULTILINE);
 
-    /** A licence that requires a copy of its text, and the lines below it. */
+    /** Matches the heading of a licence that requires a copy of its text, and the artifacts listed under it. */
     private static final Pattern LICENCE_WITH_TEXT =
             Pattern.compile("^(BSD|MIT)\\S*\\n((?:  .+\\n)+)", Pattern.MULTILINE);
 
@@ -33,7 +36,7 @@ class NoticeRules {
 
     private static final Pattern JAR = Pattern.compile("(.+?)-\\d[^/]*\\.jar");
 
-    /** The jars that only this module's tests add to the class path of the tools. */
+    /** Matches the test-only jars on this module's class path, which are not redistributed. */
     private static final Pattern ONLY_FOR_TESTS =
             Pattern.compile("junit-.*|jqwik.*|assertj-core|byte-buddy|awaitility|hamcrest|archunit.*|opentest4j"
                     + "|apiguardian-api|surefire-.*");
@@ -63,7 +66,7 @@ class NoticeRules {
     }
 
     @Test
-    void theTextsGoIntoTheDistribution() throws IOException {
+    void theDistributionIncludesTheLicenceTexts() throws IOException {
         assertThat(Repository.read("tools/src/main/assembly/dist.xml"))
                 .contains("<source>../LICENSE</source>", "<source>../NOTICE</source>")
                 .contains("<directory>../LICENSES</directory>");

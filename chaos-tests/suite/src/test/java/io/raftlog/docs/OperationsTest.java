@@ -15,8 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 @LongRunning("four nodes on network hosts, which are replaced and removed")
 class OperationsTest {
     /**
-     * A step of the page: a block of commands with the machines to run it on, or an HTML comment that says what happens
-     * to a machine.
+     * Matches a step in docs/operations.md: either a code block with the machines to run it on, or an HTML comment that
+     * describes an event, such as the replacement of a machine.
      */
     private static final Pattern STEP =
             Pattern.compile("(?ms)^```sh\n# on ([^\n]*)\n(.*?)^```$|^<!-- (rl\\d) (.*?) -->$");
@@ -27,7 +27,7 @@ class OperationsTest {
     private Path folder;
 
     @Test
-    void theCommandsOfThePageWork() throws Exception {
+    void theDocumentedCommandsWork() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
         String page = Repository.read("docs/operations.md");
         List<MatchResult> steps = STEP.matcher(page).results().toList();

@@ -14,9 +14,11 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Links, class names and paths in the documentation stay valid when files, headings and classes are renamed. */
+/** Checks that the links, class names and paths in the documentation refer to things that exist. */
 class PageRules {
-    /** A relative link: the file, which is empty for the same page, and the optional anchor. */
+    /**
+     * Matches a relative link. Group 1 is the file, which is empty within a page, and group 2 is the optional anchor.
+     */
     private static final Pattern LINK = Pattern.compile("]\\(([^)#:]*)(?:#([^)]*))?\\)");
 
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
@@ -29,7 +31,10 @@ class PageRules {
     private static final Set<String> PAGES_WITHOUT_CLASSES =
             Set.of("cli.md", "configuration.md", "errors.md", "kafka.md");
 
-    /** Names of the JDK, Kafka, Ratis and systemd, and the suffixes of test classes. */
+    /**
+     * Names in the documentation that raftlog does not declare: those from the JDK, Kafka, Ratis and systemd, and the
+     * suffixes of test classes.
+     */
     private static final Set<String> EXTERNAL_NAMES = Set.of(
             "FileChannel",
             "Flow",

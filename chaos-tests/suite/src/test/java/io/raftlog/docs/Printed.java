@@ -1,8 +1,8 @@
 package io.raftlog.docs;
 
 /**
- * Normalizes the output of a command by masking what differs from run to run: process ids, ports, times, durations,
- * sizes on disk. Offsets, exit codes, error codes and counts of what was lost stay.
+ * Normalizes the output of a command by masking what differs from run to run: process ids, ports, times, durations and
+ * sizes on disk. Offsets, exit codes, error codes and the counts of lost records are not masked.
  */
 final class Printed {
     private static final String DURATION = "\\d+m \\d+s|[\\d,]+(\\.\\d+)? m?s\\b";
@@ -25,7 +25,7 @@ final class Printed {
                 .strip();
     }
 
-    /** Also masks the counts of the demo, except zeros. */
+    /** Like {@link #shape}, but also masks the demo's non-zero counts. */
     static String demoShape(String printed) {
         return shape(printed)
                 .replaceAll(" · [\\d,]+ of them by a retry, recognised and written once", "")
@@ -34,7 +34,7 @@ final class Printed {
                 .replaceAll("\\b[1-9][\\d,]*\\b", "N");
     }
 
-    /** Also masks the faults and the counts of a verification. */
+    /** Like {@link #shape}, but also masks the faults and counts in the output of {@code raftlog verify}. */
     static String verificationShape(String printed) {
         return shape(printed)
                 .replaceAll("(?m)^ +", "")

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** docs/ratis-workarounds.md lists every workaround, for the version of Ratis in use. */
+/** Checks that docs/ratis-workarounds.md lists every workaround, and names the version of Ratis in use. */
 class RatisWorkaroundsRules {
     private static final Path PACKAGE = Repository.ROOT.resolve("raft-log/src/main/java/io/raftlog/raft/workaround");
     private static final Pattern FIRST_CELL = Pattern.compile("(?m)^\\| (`[^|]+) \\|");
@@ -28,7 +28,9 @@ class RatisWorkaroundsRules {
         assertThat(named).containsExactlyInAnyOrderElementsOf(classes());
     }
 
-    /** Whoever upgrades Ratis must review each row of the page, and then update the version there. */
+    /**
+     * Fails after an upgrade of Ratis, as a reminder to review each workaround and then update the version on the page.
+     */
     @Test
     void thePageIsForTheVersionInUse() throws IOException {
         List<String> versions = VERSION.matcher(Repository.read("pom.xml"))

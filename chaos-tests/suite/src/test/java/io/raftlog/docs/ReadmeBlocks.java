@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** The README's fenced blocks, found by their content. */
+/** Finds the README's fenced code blocks by their content. */
 final class ReadmeBlocks {
     private static final Pattern BLOCK =
             Pattern.compile("^```(?:java|text)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
-    /** A command as typed, and all that it printed. */
+    /** A command line from the README, and the output shown for it. */
     record Typed(String command, String printed) {}
 
     private ReadmeBlocks() {}

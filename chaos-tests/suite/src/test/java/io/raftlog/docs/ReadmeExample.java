@@ -6,7 +6,7 @@ import io.raftlog.client.admin.NewTopic;
 import java.time.Duration;
 import java.util.List;
 
-/** The README's Java, word for word between the two markers. */
+/** The README's example for the SDK. The code between the two markers must match the README exactly. */
 final class ReadmeExample {
     private ReadmeExample() {}
 

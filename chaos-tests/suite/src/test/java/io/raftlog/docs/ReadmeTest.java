@@ -23,7 +23,7 @@ class ReadmeTest {
     Path folder;
 
     @Test
-    void theTwoCommandsOfTheSetUpAreThere() throws IOException {
+    void theReadmeShowsTheTwoSetupCommands() throws IOException {
         String withoutBlocks = Repository.read("README.md").replaceAll("(?ms)^```.*?^```$", "");
 
         assertThat(withoutBlocks.lines())
@@ -31,7 +31,7 @@ class ReadmeTest {
                 .containsExactly("    ./raftlog demo", "    mvn verify");
     }
 
-    /** The last file is a test, which runs in its own module. */
+    /** Checks that the README matches the example sources. OrdersTest is run by its own module. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -39,7 +39,7 @@ class ReadmeTest {
                 "chaos-tests/suite/src/test/java/io/raftlog/docs/KafkaReadmeExample.java",
                 "client-sdk/junit/src/test/java/io/raftlog/junit/OrdersTest.java"
             })
-    void itsJavaIsWhatIsCompiledAndRun(String file) throws IOException {
+    void theJavaExamplesMatchTheirSources(String file) throws IOException {
         Matcher region =
                 Pattern.compile("(?s)// README begins\n(.*?) *// README ends").matcher(Repository.read(file));
 
@@ -48,7 +48,7 @@ class ReadmeTest {
     }
 
     @Test
-    void itsJavaRuns() throws Exception {
+    void theJavaExamplesRun() throws Exception {
         LocalCluster cluster = LocalCluster.create(
                 folder.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(22_401));
@@ -62,13 +62,13 @@ class ReadmeTest {
         }
     }
 
-    @Slow("some thirty commands on three nodes")
+    @Slow("about thirty commands on three nodes")
     @Test
-    void itsCommandsPrintWhatItShows() throws Exception {
+    void theCommandsPrintTheDocumentedOutput() throws Exception {
         Shell shell = new Shell(folder);
         try {
             for (ReadmeBlocks.Typed typed : ReadmeBlocks.shell()) {
-                // Use other ports than a cluster that a developer may be running.
+                // Avoid the default ports, on which the developer may be running a local cluster.
                 String line = typed.command().replace("local start", "local start --first-port 22501");
                 String first = Printed.shape(shell.run(line));
                 String shown = Printed.shape(typed.printed());
@@ -87,16 +87,16 @@ class ReadmeTest {
 
     @Slow("runs the demo")
     @Test
-    void itsDemoPrintsWhatItShows() throws Exception {
+    void theDemoPrintsTheDocumentedOutput() throws Exception {
         String printed = new Shell(folder).run("./raftlog demo --records 20000 2>errors");
 
         assertThat(Printed.demoShape(printed)).isEqualTo(Printed.demoShape(ReadmeBlocks.demo()));
     }
 
-    /** Runs for a quarter of the default duration, because the faults are masked anyway. */
+    /** Runs for a quarter of the default duration. The output still matches, because the list of faults is masked. */
     @Slow("runs verify")
     @Test
-    void itsVerificationPrintsWhatItShows() throws Exception {
+    void verifyPrintsTheDocumentedOutput() throws Exception {
         String printed = new Shell(folder).run("./raftlog verify --seed 3 --duration 15s");
 
         assertThat(Printed.verificationShape(printed))

@@ -13,10 +13,10 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
 import org.junit.jupiter.api.Test;
 
-/** The pages of error codes and of configuration keys match the code. */
+/** Checks that docs/errors.md and docs/configuration.md match the code. */
 class ReferenceTest {
     @Test
-    void everyErrorCodeIsListedWithWhatItMeans() throws IOException {
+    void everyErrorCodeIsListedWithItsMeaning() throws IOException {
         String rows = Arrays.stream(ErrorCode.values())
                 .map(code -> row(
                         code.label(),
@@ -46,7 +46,7 @@ class ReferenceTest {
     }
 
     @Test
-    void everyConfigurationKeyIsListedWithWhatIsAllowed() throws IOException {
+    void everyConfigurationKeyIsListedWithItsValidValues() throws IOException {
         new ReferencePage("docs/configuration.md")
                 .mustBe("# Configuration\n\n"
                         + "Generated from the definitions that a node checks. It refuses to start with an unknown key or a"

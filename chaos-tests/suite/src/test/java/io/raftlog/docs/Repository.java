@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The repository that these tests run in. */
+/** Gives tests access to the files of the source repository. */
 public final class Repository {
-    /** Tests run in their module's folder. */
+    /** The repository root, two levels above the module directory in which the tests run. */
     static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
 
     private Repository() {}
@@ -23,7 +23,10 @@ public final class Repository {
         return Files.readString(ROOT.resolve(file));
     }
 
-    /** The distribution, if Maven has packaged it before these tests. With {@code mvn test} it may be outdated. */
+    /**
+     * Returns the distribution if Maven has packaged it in this build. Returns empty under {@code mvn test}, where an
+     * existing distribution may be outdated.
+     */
     static Optional<Path> distribution() {
         boolean packaged = Main.class
                 .getProtectionDomain()

@@ -7,7 +7,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Runs command lines in a folder where {@code ./raftlog} is the command as it was just built. */
+/** Runs shell commands in a folder in which {@code ./raftlog} starts the current build. */
 final class Shell {
     private static final long DEADLINE_SECONDS = 120;
 
@@ -32,7 +32,7 @@ final class Shell {
         if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)) {
             process.descendants().forEach(ProcessHandle::destroy);
             process.destroy();
-            throw new AssertionError(line + " did not end; so far:\n" + Files.readString(printed));
+            throw new AssertionError(line + " timed out; its output so far:\n" + Files.readString(printed));
         }
         return Files.readString(printed);
     }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Every test runs in some tier: Surefire selects classes by name, and silently skips the others. */
+/** Checks that every test runs in some tier. Surefire selects classes by name, and silently skips the others. */
 class TierRules {
     private static final Pattern INCLUDE = Pattern.compile("<include>\\*\\*/\\*(\\w+\\.java)</include>");
     private static final Pattern EXCLUDE = Pattern.compile("<exclude>(.*\\.java)</exclude>");
@@ -18,20 +18,20 @@ class TierRules {
             "(?m)^ +@(Test|ParameterizedTest|RepeatedTest|TestFactory|TestTemplate|Property|Example)\\b");
 
     @Test
-    void everyTestIsInAClassThatSurefireLooksFor() throws IOException {
+    void everyTestIsInAClassThatSurefireIncludes() throws IOException {
         List<String> endings = found(INCLUDE, Repository.read("pom.xml"));
 
         assertThat(endings).contains("Test.java");
         assertThat(Repository.files("/src/test/java/", ".java"))
                 .hasSizeGreaterThan(endings.size())
                 .filteredOn(file -> TEST.matcher(text(file)).find())
-                // Benchmarks are in no tier: they are run by name.
+                // Benchmarks belong to no tier, and run only when selected with -Dtest.
                 .filteredOn(file -> !file.toString().endsWith("Bench.java"))
                 .allSatisfy(file -> assertThat(endings).anyMatch(file.toString()::endsWith));
     }
 
     @Test
-    void noModuleLeavesAnyOut() throws IOException {
+    void noModuleExcludesTests() throws IOException {
         assertThat(Repository.files("/", "pom.xml"))
                 .flatExtracting(pom -> found(EXCLUDE, text(pom)))
                 .isEmpty();

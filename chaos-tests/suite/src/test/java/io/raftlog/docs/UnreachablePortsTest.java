@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Misconfigurations that only show on several machines. The output, the log or the health check must name the cause.
+ * Tests misconfigurations that only occur with several machines. The node's output, its log or the health check must
+ * name the cause.
  */
 @LongRunning("three nodes on network hosts, restarted for each case")
 class UnreachablePortsTest {

@@ -32,7 +32,7 @@ public final class Facts {
     }
 
     /**
-     * Reads the history once; takes memory in proportion to its records.
+     * Collects the facts in one pass over the history. Memory use is proportional to the number of records.
      *
      * @param logStart the first offset of each partition, unless a {@code begin} returned a higher one
      */
@@ -75,7 +75,7 @@ public final class Facts {
                 .orElse(Long.MIN_VALUE);
     }
 
-    /** What the history says about this value; empty if it does not occur. */
+    /** Returns the trace of a value in a partition, or empty if the value does not occur there. */
     public Optional<Trace> trace(String key, Value value) {
         return partition(key).flatMap(partition -> partition.trace(value));
     }

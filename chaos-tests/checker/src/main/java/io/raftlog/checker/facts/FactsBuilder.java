@@ -77,7 +77,10 @@ final class FactsBuilder {
         }
     }
 
-    /** Reads count with any outcome: a poll never returns uncommitted records, even if it fails in the end. */
+    /**
+     * Collects the reads of an operation, whatever its outcome. Even a poll that fails later must return only committed
+     * records.
+     */
     private void collectReads(Operation operation) {
         for (Map<String, List<Read>> poll : operation.polls()) {
             poll.forEach((key, reads) -> {
@@ -126,8 +129,8 @@ final class FactsBuilder {
     }
 
     /**
-     * Sets the final scan of each partition to the last scan that names the partition. If no scan names it, the last
-     * scan counts as having found it empty.
+     * Assigns each partition its final scan, which is the last scan that includes the partition. A partition that no
+     * scan includes is treated as empty in the last scan.
      */
     private void complete() {
         Map<String, Operation> lastOfKey = new HashMap<>();

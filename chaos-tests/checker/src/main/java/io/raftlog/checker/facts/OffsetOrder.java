@@ -16,7 +16,7 @@ public final class OffsetOrder {
         this.offsets = offsets;
     }
 
-    /** The offsets may be in any order, and may repeat. */
+    /** Creates the order from offsets that may be unsorted and may contain duplicates. */
     static OffsetOrder of(long[] offsets) {
         long[] sorted = offsets.clone();
         Arrays.sort(sorted);
@@ -33,7 +33,7 @@ public final class OffsetOrder {
     public OptionalInt index(long offset) {
         long guess = offsets.length == 0 ? -1 : offset - offsets[0];
         if (guess >= 0 && guess < offsets.length && offsets[(int) guess] == offset) {
-            // There are no gaps up to here, which is the normal case.
+            // Fast path: without gaps below the offset, its index is its distance from the first offset.
             return OptionalInt.of((int) guess);
         }
         int found = Arrays.binarySearch(offsets, offset);

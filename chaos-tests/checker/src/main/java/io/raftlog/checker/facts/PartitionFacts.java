@@ -49,12 +49,12 @@ public final class PartitionFacts {
         return Optional.ofNullable(traces.get(value));
     }
 
-    /** The log: the values at each offset, sorted by offset. */
+    /** Returns the reconstructed log: every value with each of its offsets, sorted by offset. */
     public List<RecordPlacement> placements() {
         return Collections.unmodifiableList(placements);
     }
 
-    /** The value at an offset; one of them if there are several. */
+    /** Returns the trace of the value at an offset. If several values were seen there, returns any of them. */
     public Optional<Trace> traceAt(long offset) {
         int low = 0;
         int high = placements.size();
@@ -129,7 +129,10 @@ public final class PartitionFacts {
         order = OffsetOrder.of(orderedOffsets(finalScan));
     }
 
-    /** The offsets of the scan, and those that retention deleted before it; without a scan, all known offsets. */
+    /**
+     * Returns the offsets in the final scan, and the known offsets below its log start offset. Without a final scan,
+     * returns all known offsets.
+     */
     private long[] orderedOffsets(@Nullable Scan finalScan) {
         if (finalScan == null) {
             return placements.stream().mapToLong(RecordPlacement::offset).toArray();

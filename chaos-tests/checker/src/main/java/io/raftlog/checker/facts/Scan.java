@@ -5,7 +5,7 @@ import io.raftlog.history.Read;
 import java.util.List;
 
 /**
- * A partition from its beginning to its end, as read by the last successful {@code final} operation.
+ * The full content of a partition, as read by the last successful {@code final} operation.
  *
  * <p>Immutable.
  *

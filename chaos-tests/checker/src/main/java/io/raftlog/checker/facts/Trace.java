@@ -43,7 +43,10 @@ public final class Trace {
         return value;
     }
 
-    /** The value's send: a successful one if there is any, else one with an unknown outcome, else a failed one. */
+    /**
+     * Returns the operation that sent the value. Among several, a successful one is preferred, then one with an unknown
+     * outcome.
+     */
     public Optional<Operation> writer() {
         return Optional.ofNullable(writer);
     }
@@ -53,7 +56,7 @@ public final class Trace {
         return firstInvoked;
     }
 
-    /** Whether the value's send certainly happened. */
+    /** Returns whether a send of the value was acknowledged. */
     public boolean isAcknowledged() {
         return writer != null && writer.isOk();
     }
@@ -73,7 +76,7 @@ public final class Trace {
         return readByOk;
     }
 
-    /** A read at another offset than the acknowledged one. */
+    /** Returns an event that read the value at an offset other than the acknowledged one, if there is any. */
     public Optional<Event> contradiction() {
         return Optional.ofNullable(contradiction);
     }

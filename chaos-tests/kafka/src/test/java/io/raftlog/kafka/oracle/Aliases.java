@@ -12,14 +12,14 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Replaces the values that each broker chooses for itself, such as ids, with aliases, so that two runs can be compared.
- * An id's alias names the exchange in which the id first appeared, so a wrong id in a later exchange still shows as a
- * difference. Values that mean "none" stay as they are.
+ * Replaces broker-generated values, such as ids, with aliases, so that the responses of two brokers can be compared. An
+ * alias contains the number of the exchange in which the id first appeared, so a wrong id in a later exchange still
+ * shows as a difference. Sentinel values such as -1 are not replaced.
  *
- * <p>One for each session. Confined to one thread.
+ * <p>Each session has its own instance. Confined to one thread.
  */
 final class Aliases {
-    /** The kind of id, by the name of the field. */
+    /** Maps the name of each id field to the kind of id that it holds. */
     private static final Map<String, String> IDS = Map.ofEntries(
             Map.entry("topicId", "topic"),
             Map.entry("clusterId", "cluster"),
@@ -34,7 +34,7 @@ final class Aliases {
             Map.entry("partitionLeaderEpoch", "epoch"));
 
     private static final Pattern TIME = Pattern.compile("(?i).*(timestamp|timeMs)");
-    private static final Pattern OF_A_RUN = Pattern.compile("(?s)run\\d+-.*");
+    private static final Pattern RUN_SCOPED_NAME = Pattern.compile("(?s)run\\d+-.*");
     private static final Set<String> NAMES =
             Set.of("name", "topic", "topicName", "groupId", "transactionalId", "resourceName");
 
@@ -45,7 +45,10 @@ final class Aliases {
     private final Map<String, String> aliases = new HashMap<>();
     private final Map<String, Integer> uses = new HashMap<>();
 
-    /** A time from {@code startMs} to {@code endMs}, both inclusive, counts as a reading of the broker's clock. */
+    /**
+     * Timestamps from {@code startMs} to {@code endMs}, both inclusive, are assumed to come from the broker's clock,
+     * and get the alias {@code now}.
+     */
     Aliases(String prefix, String address, long startMs, long endMs) {
         this.prefix = prefix;
         this.address = address;
@@ -54,7 +57,8 @@ final class Aliases {
     }
 
     /**
-     * Returns the tree with ids replaced by aliases and error codes by names, without other runs' topics and groups.
+     * Returns a copy of the tree with aliases for ids and names for error codes. Topics and groups that belong to other
+     * runs are removed.
      */
     Object apply(Map<String, Object> tree, int exchange) {
         return node("", tree, Map.of(), exchange);
@@ -65,7 +69,7 @@ final class Aliases {
             if (fields.get("name") instanceof String name
                     && Topic.isInternal(name)
                     && fields.containsKey("isInternal")) {
-                return fields; // Only Kafka has these topics, so they must not use up aliases.
+                return fields; // Only Kafka has internal topics, so they must not get aliases.
             }
             Map<Object, Object> aliased = new LinkedHashMap<>();
             fields.forEach((name, each) -> aliased.put(name, node((String) name, each, fields, exchange)));
@@ -73,7 +77,7 @@ final class Aliases {
         } else if (value instanceof List<?> elements) {
             List<Object> aliased = new ArrayList<>();
             elements.stream()
-                    .filter(element -> !isOfAnotherRun(element))
+                    .filter(element -> !belongsToAnotherRun(element))
                     .forEach(element -> aliased.add(node(field, element, parent, exchange)));
             return aliased;
         } else if (value instanceof Short code && field.matches("errorCode|.*ErrorCode")) {
@@ -84,7 +88,7 @@ final class Aliases {
             return "port";
         } else if (field.equals("epoch") && parent.containsKey("endOffset")) {
             return node("leaderEpoch", value, parent, exchange);
-        } else if (IDS.containsKey(field) && !meansNone(field, value)) {
+        } else if (IDS.containsKey(field) && !isSentinel(field, value)) {
             // A topic id's alias includes the topic's name, because several topics may appear at once, in any order.
             Object name = field.equals("topicId") ? parent.get("name") : null;
             String alias = IDS.get(field) + (name == null ? "" : ":" + name) + "@" + exchange;
@@ -94,18 +98,18 @@ final class Aliases {
         return value;
     }
 
-    private static boolean meansNone(String field, Object id) {
+    private static boolean isSentinel(String field, Object id) {
         if (id instanceof Number number) {
             return field.equals("sessionId") ? number.intValue() == 0 : number.longValue() < 0;
         }
         return id == null || id.equals("") || id.equals(Uuid.ZERO_UUID);
     }
 
-    private boolean isOfAnotherRun(Object element) {
+    private boolean belongsToAnotherRun(Object element) {
         return element instanceof Map<?, ?> fields
                 && NAMES.stream()
                         .anyMatch(field -> fields.get(field) instanceof String name
-                                && OF_A_RUN.matcher(name).matches()
+                                && RUN_SCOPED_NAME.matcher(name).matches()
                                 && !name.startsWith(prefix));
     }
 }

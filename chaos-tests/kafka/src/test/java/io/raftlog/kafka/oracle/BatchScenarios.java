@@ -24,10 +24,12 @@ import org.apache.kafka.common.utils.ByteBufferOutputStream;
 import org.apache.kafka.common.utils.Crc32C;
 import org.apache.kafka.common.utils.Utils;
 
-/** What producers put into record batches, what topics require of them, and what readers then get. */
+/**
+ * Scenarios for the content of record batches, their validation against topic settings, and their form when fetched.
+ */
 final class BatchScenarios {
     private static final long DAY_MS = 86_400_000;
-    private static final String[] CODECS_OF_TOPICS = {"producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"};
+    private static final String[] TOPIC_CODECS = {"producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"};
 
     /** The first version of Produce that may carry zstd. */
     private static final int ZSTD_VERSION = 7;
@@ -71,7 +73,7 @@ final class BatchScenarios {
         read(s, topic);
     }
 
-    /** Produces batches near their topic's size limits, both as sent and as stored. */
+    /** Produces batches whose compressed or decompressed size is close to the topic's limit. */
     static void sizes(Session s) {
         Map<String, String> config = config(s);
         Draft exact = new Draft(s);
@@ -106,9 +108,9 @@ final class BatchScenarios {
     }
 
     private static Map<String, String> config(Session s) {
-        // Old timestamps must not start retention or a new segment.
+        // Disable time-based retention and segment rolling, which old timestamps would trigger.
         var config = new HashMap<>(Map.of("retention.ms", "-1", "segment.ms", String.valueOf(Long.MAX_VALUE)));
-        config.put("compression.type", s.oneIn(2) ? "producer" : s.anyOf(CODECS_OF_TOPICS));
+        config.put("compression.type", s.oneIn(2) ? "producer" : s.anyOf(TOPIC_CODECS));
         return config;
     }
 
@@ -124,7 +126,7 @@ final class BatchScenarios {
         return item;
     }
 
-    /** Reads all records, and searches by time, which relies on the headers of the batches. */
+    /** Fetches all records, and looks up offsets by timestamp, which depends on the timestamps in the batch headers. */
     private static void read(Session s, String topic) {
         s.send(Batches.fetch(s, topic, 0, 0));
         for (long timestamp : new long[] {s.pastMs + s.between(0, 100), -1}) {
@@ -135,7 +137,7 @@ final class BatchScenarios {
         }
     }
 
-    @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
+    @SuppressWarnings("ImmutableEnumChecker") // The functions in the enum are stateless.
     private enum Fault {
         NO_BYTES((s, batch) -> batch.sent = (bytes, out) -> {}),
         CUT((s, batch) -> {
@@ -230,7 +232,7 @@ final class BatchScenarios {
         int baseSequence = -1;
         Integer count;
         int offsetStep = 1;
-        /** Added to the first byte of the first record, which is its length. */
+        /** An error to add to the length field of the first record, which is its first byte. */
         int recordLengthError;
 
         int missingBytes;

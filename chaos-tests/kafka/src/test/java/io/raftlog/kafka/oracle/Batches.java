@@ -16,7 +16,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 final class Batches {
     private Batches() {}
 
-    /** Records with keys, and with timestamps up to 100 ms after {@link Session#pastMs}. */
+    /** Creates records with random keys, and timestamps up to 100 ms after {@link Session#pastMs}. */
     static SimpleRecord[] records(Session s, int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> new SimpleRecord(

@@ -38,8 +38,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.awaitility.Awaitility;
 
 /**
- * One side of the comparison. Both brokers finish some work after they have responded. This class waits for that work,
- * with requests that are not compared, so that no scenario depends on a race.
+ * One of the two brokers that are compared: Kafka or raftlog. Both complete some work asynchronously after they have
+ * responded. This class waits for that work, using requests that are not compared, so that scenarios are free of races.
  *
  * <p>Confined to one thread at a time.
  */
@@ -47,7 +47,10 @@ abstract class Broker implements AutoCloseable {
     private static final int TIMEOUT_MS = (int) Connection.TIMEOUT.toMillis();
     private static final byte TOPIC_RESOURCE = 2;
 
-    /** The name of this class's own topic and ids. It looks like a name of another run, so listings leave it out. */
+    /**
+     * The name of the topic, group and transactional id that this class uses internally. It has the prefix of run 0, so
+     * it is filtered out of the responses that are compared.
+     */
     private static final String OWN_NAME = Session.prefix(0) + "oracle";
 
     final String address;
@@ -63,7 +66,7 @@ abstract class Broker implements AutoCloseable {
                 directory,
                 Map.ofEntries(
                         Map.entry("transaction.max.timeout.ms", "3600000"),
-                        // Retention must not run at a moment that the scenario has not chosen.
+                        // Effectively disable retention, because it would make the scenarios nondeterministic.
                         Map.entry("offsets.retention.check.interval.ms", "86400000"),
                         Map.entry("log.retention.check.interval.ms", "86400000"),
                         Map.entry("log.initial.task.delay.ms", "86400000")));
@@ -76,8 +79,9 @@ abstract class Broker implements AutoCloseable {
             }
 
             /**
-             * Kafka's controller responds before the broker has applied a change, and the broker shows a change before
-             * it has acted on it. So only a second barrier proves that all changes before the first barrier are done.
+             * Kafka's controller responds before the broker has applied a change, and the broker publishes new metadata
+             * before it has acted on it. Therefore two barriers are needed: once the second is visible, the broker has
+             * acted on all changes before the first.
              */
             @Override
             void awaitMetadata() {
@@ -121,14 +125,14 @@ abstract class Broker implements AutoCloseable {
 
     abstract void restartProcess();
 
-    /** Returns when the broker has acted on all changes of the metadata that it has acknowledged. */
+    /** Blocks until the broker has applied all metadata changes that it has acknowledged. */
     abstract void awaitMetadata();
 
     @Override
     public abstract void close();
 
     /** Sends a request that is not compared. */
-    @SuppressWarnings("TypeParameterUnusedInFormals") // See Connection.send.
+    @SuppressWarnings("TypeParameterUnusedInFormals") // The response type cannot be inferred; see Connection.send.
     <R extends ApiMessage> R send(ApiMessage request, int version) {
         Connection.Call<R> call = control.queue(request, version);
         if (call.failure() != null) {
@@ -147,7 +151,7 @@ abstract class Broker implements AutoCloseable {
                 .until(condition);
     }
 
-    /** Returns when all partitions are served and both coordinators are loaded. */
+    /** Blocks until all partitions have a leader, and the group and transaction coordinators are loaded. */
     void awaitReady() {
         control.close();
         await("the broker", () -> control.queue(new MetadataRequestData(), 1).failure() == null);
@@ -171,7 +175,7 @@ abstract class Broker implements AutoCloseable {
                 () -> this.<ListGroupsResponseData>send(new ListGroupsRequestData(), 0)
                                 .errorCode()
                         == 0);
-        // Only a new producer makes Kafka reserve a block of ids.
+        // Kafka allocates its first block of producer ids on demand, so trigger the allocation now.
         for (String id : Arrays.asList(OWN_NAME, null)) {
             var init = new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(TIMEOUT_MS);
             await(
@@ -195,7 +199,7 @@ abstract class Broker implements AutoCloseable {
                 .allMatch(partition -> partition.errorCode() == 0);
     }
 
-    /** Waits for what the broker does after its response to this request. */
+    /** Waits for the asynchronous effects of a request: transaction markers, or the propagation of metadata. */
     void awaitEffects(ApiMessage request) {
         ApiKeys api = ApiKeys.forId(request.apiKey());
         if (api == ApiKeys.END_TXN || api == ApiKeys.INIT_PRODUCER_ID || api == ApiKeys.WRITE_TXN_MARKERS) {
@@ -211,7 +215,7 @@ abstract class Broker implements AutoCloseable {
         }
     }
 
-    /** Changes a setting, and waits until the broker shows it. */
+    /** Sets a topic setting to the given number, and waits until DescribeConfigs returns the new value. */
     void barrier(long number) {
         var setting = new AlterableConfig().setName("flush.ms").setValue(String.valueOf(number));
         var resource =
@@ -237,7 +241,7 @@ abstract class Broker implements AutoCloseable {
         return List.copyOf(this.<MetadataResponseData>send(all, 12).topics());
     }
 
-    /** Deletes the topics of scenarios. */
+    /** Deletes all topics that scenarios have created. */
     void deleteTopics() {
         List<String> names = topics().stream()
                 .filter(topic -> !topic.isInternal() && !topic.name().equals(OWN_NAME))

@@ -21,7 +21,10 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Utils;
 
-/** Groups of the classic protocol. No scenario waits for a timer, and no session is short enough to end during one. */
+/**
+ * Scenarios for the classic group protocol. They do not depend on timers: the session timeouts are too long to expire
+ * during a scenario.
+ */
 final class ClassicGroupScenarios {
     private static final int TIMEOUT_MS = 120_000;
 
@@ -58,7 +61,10 @@ final class ClassicGroupScenarios {
         }
     }
 
-    /** A second member joins, and its requests wait for those of the leader. */
+    /**
+     * Adds a second member to a group. Its JoinGroup and SyncGroup requests block until the group leader has sent its
+     * own.
+     */
     static void rebalance(Session s) {
         var leader = new ClassicGroupScenarios(s, false);
         leader.joined(s.send(leader.joinRequest(""), 3));
@@ -87,7 +93,7 @@ final class ClassicGroupScenarios {
         GroupScenarios.anyRequest(s, leader.group, leader.topic);
     }
 
-    /** Sends the first request of several groups, with session timeouts around the allowed bounds. */
+    /** Joins several new groups, with session timeouts just inside and outside the allowed range. */
     static void sessionTimeouts(Session s) {
         for (int attempt = 0; attempt < 4; attempt++) {
             var request = joinRequest(s.mostly(s.name("g" + attempt), ""), s.name("a"))
@@ -98,8 +104,8 @@ final class ClassicGroupScenarios {
     }
 
     private void join() {
-        // Rejoin with the member id, or the join would add a second member that waits for the first. A static member
-        // may omit the id, because it replaces itself.
+        // Rejoin with the current member id. Otherwise the request would add a second member, and block until the first
+        // one rejoins. A static member may omit the id, because it replaces its previous instance.
         boolean replaces = instanceId != null && s.oneIn(3);
         var request = joinRequest(replaces ? "" : s.mostly(memberId, "unknown"))
                 .setGroupId(s.mostly(group, ""))

@@ -26,7 +26,7 @@ import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
 
-/** The requests of admin tools about a cluster and its replicas. */
+/** Scenarios for the admin requests that concern the cluster and its replicas. */
 final class ClusterScenarios {
     private static final int TIMEOUT_MS = 30_000;
 

@@ -47,7 +47,7 @@ final class ConfigScenarios {
             Supplier<String> name = () -> s.mostly(topic, topic, TopicScenarios.name(s));
             if (s.oneIn(3)) {
                 var request = new AlterConfigsRequestData().setValidateOnly(s.oneIn(5));
-                // Kafka never responds if a resource comes twice.
+                // Remove duplicates, because Kafka never responds to a request that lists a resource twice.
                 s.listOf(1, s.mostly(1, 2), name).stream()
                         .distinct()
                         .forEach(each -> request.resources().add(replacement(s, each)));
@@ -95,7 +95,10 @@ final class ConfigScenarios {
         return resource;
     }
 
-    /** Tests the settings of resources other than topics. Changes are only validated, as they would outlast the run. */
+    /**
+     * Tests the settings of resources other than topics. Changes are sent with {@code validateOnly}, because they would
+     * otherwise affect later runs.
+     */
     static void otherSettings(Session s) {
         s.createTopic("a", 1, Map.of());
         for (int i = 0; i < 3; i++) {

@@ -20,13 +20,13 @@ import org.apache.kafka.common.requests.ResponseHeader;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * A connection to a broker that sends whatever it is given, without the checks and retries of a client. It connects
- * again after the broker has closed it.
+ * A raw connection to a broker. Unlike a client, it neither validates nor retries requests. It reconnects on the next
+ * request if the broker has closed it.
  *
  * <p>Confined to one thread.
  */
 final class Connection implements AutoCloseable {
-    /** This timeout is longer than any request of a scenario waits. */
+    /** The socket timeout, which is longer than the wait time of any request in a scenario. */
     static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final String CLIENT_ID = "oracle";
@@ -43,8 +43,10 @@ final class Connection implements AutoCloseable {
             this.request = request;
         }
 
-        /** Waits for the response. If there is none, returns an empty message, and {@link #failure} says why. */
-        @SuppressWarnings("unchecked") // The caller names the response class of its request.
+        /**
+         * Waits for the response. If none arrives, returns an empty message, and {@link #failure} returns the reason.
+         */
+        @SuppressWarnings("unchecked") // The caller chooses R to match the request.
         R get() {
             flush();
             while (response == null && failure == null) {
@@ -74,8 +76,8 @@ final class Connection implements AutoCloseable {
     }
 
     /**
-     * Queues a request. All queued requests go out in one write, with {@link #flush} or the first {@link Call#get}.
-     * Fields that the version lacks are reset in {@code request}.
+     * Queues a request. All queued requests are sent in one write, by {@link #flush} or the first {@link Call#get}.
+     * Fields of {@code request} that do not exist in this version are reset to their defaults.
      */
     <R extends ApiMessage> Call<R> queue(ApiMessage request, int version) {
         var header = new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, CLIENT_ID, correlationId++);
@@ -112,7 +114,7 @@ final class Connection implements AutoCloseable {
             }
             unsent.writeTo(socket.getOutputStream());
         } catch (IOException e) {
-            // Responses that were sent before the broker closed the connection can still be read.
+            // Fail only if connecting failed. After a write error, earlier responses can still be read.
             if (socket == null) {
                 fail("connection refused");
             }

@@ -57,7 +57,7 @@ final class ConsumerGroupScenarios {
         }
     }
 
-    /** Each heartbeat is the first of its group, and most have one or more invalid fields. */
+    /** Sends heartbeats to new groups. Most heartbeats have one or more invalid fields. */
     static void invalidHeartbeats(Session s) {
         for (int attempt = 0; attempt < 12; attempt++) {
             s.send(new ConsumerGroupHeartbeatRequestData()

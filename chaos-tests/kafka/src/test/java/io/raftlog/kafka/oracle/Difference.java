@@ -14,10 +14,13 @@ import java.util.stream.Stream;
  * A field in which two responses differ.
  *
  * @param field a path such as {@code topics[orders].partitions[0].errorCode}; empty for the response as a whole
- * @param kafka the value, or {@code absent} for an element that only the other response has
+ * @param kafka Kafka's value, or {@code absent} if only raftlog's response has the element
  */
 record Difference(String field, String kafka, String raftlog) {
-    /** Fields that identify an element of an array. Kafka returns most arrays in the order of a hash table. */
+    /**
+     * The fields by which array elements are matched. Their positions cannot be used, because Kafka returns most arrays
+     * in hash order.
+     */
     private static final List<String> KEYS = List.of(
             "name",
             "topic",
@@ -39,7 +42,7 @@ record Difference(String field, String kafka, String raftlog) {
 
     private static final String ABSENT = "absent";
 
-    /** Compares two trees of {@link Messages#tree}. */
+    /** Returns the differences between two trees that {@link Messages#tree} has built. */
     static List<Difference> between(Object kafka, Object raftlog) {
         List<Difference> found = new ArrayList<>();
         compare("", kafka, raftlog, found);
@@ -94,7 +97,9 @@ record Difference(String field, String kafka, String raftlog) {
         return keys;
     }
 
-    /** Elements with the same key, and those without one, are distinguished by their position. */
+    /**
+     * Indexes the elements of an array by key. Elements with a duplicate key, or without a key, are numbered in order.
+     */
     private static Map<String, Object> byKey(List<?> elements) {
         Map<String, Object> byKey = new LinkedHashMap<>();
         for (Object element : elements) {

@@ -10,14 +10,14 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicR
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Test;
 
-/** The comparison ignores what a broker may choose, and nothing else. */
+/** Tests that the comparison ignores broker-generated values and the order of elements, but no other differences. */
 class DifferenceTest {
     private final Aliases kafka = new Aliases("run1-", "host:1", 1_000, 2_000);
     private final Aliases raftlog = new Aliases("run1-", "host:2", 1_000, 2_000);
     private int exchange;
 
     @Test
-    void anIdMayDifferButMustStayTheSame() {
+    void idsMayDifferBetweenBrokersButMustBeConsistent() {
         assertThat(compare(producer(1), producer(50))).isEmpty();
         assertThat(compare(producer(2), producer(60))).isEmpty();
         assertThat(compare(producer(1), producer(50))).isEmpty();
@@ -27,12 +27,12 @@ class DifferenceTest {
     }
 
     @Test
-    void noIdDiffersFromAnId() {
+    void aMissingIdDiffersFromARealId() {
         assertThat(compare(producer(0), producer(-1))).containsExactly("producerId: Kafka producer@1, raftlog -1");
     }
 
     @Test
-    void onlyTimesWithinTheRunAreAlike() {
+    void onlyTimestampsWithinTheRunAreAliased() {
         assertThat(compare(offsets(partition(0, 1_001)), offsets(partition(0, 1_900))))
                 .isEmpty();
         assertThat(compare(offsets(partition(0, 998)), offsets(partition(0, 999))))

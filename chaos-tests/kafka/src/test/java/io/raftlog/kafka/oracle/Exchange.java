@@ -3,9 +3,9 @@ package io.raftlog.kafka.oracle;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * A request and its response, as trees with {@link Aliases}.
+ * A request and its response, each converted to a tree in which ids are replaced by {@link Aliases}.
  *
- * @param response a text such as {@code connection closed} if there was none
+ * @param response the response tree, or a description of the failure such as {@code connection closed}
  */
 record Exchange(ApiKeys api, short version, Object request, Object response) {
     static Exchange of(Connection.Call<?> call, Aliases aliases, int number) {

@@ -32,7 +32,10 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** What all kinds of groups have: a coordinator, offsets, descriptions and settings. */
+/**
+ * Scenarios that apply to all group types: finding the coordinator, committing offsets, describing groups, and group
+ * settings.
+ */
 final class GroupScenarios {
     private static final byte GROUP = ConfigResource.Type.GROUP.id();
     private static final int MAX_METADATA_CHARS = 4_096;
@@ -155,7 +158,7 @@ final class GroupScenarios {
         return request;
     }
 
-    /** A request that a tool may send about a group of any kind, in any state. */
+    /** Sends a random admin or offset request that is valid for any group type and state. */
     static void anyRequest(Session s, String group, String topic) {
         List<String> groups = s.listOf(0, 1, () -> s.anyOf(group, "", s.name("unknown")));
         groups.add(group);
@@ -181,7 +184,7 @@ final class GroupScenarios {
         }
     }
 
-    /** A commit from outside the group. */
+    /** Builds an offset commit without a member id, as an admin tool would send it. */
     static OffsetCommitRequestData commitRequest(Session s, String group, String topic) {
         return new OffsetCommitRequestData()
                 .setGroupId(group)
@@ -197,8 +200,9 @@ final class GroupScenarios {
     }
 
     /**
-     * A commit in which one offset has too much metadata and the other is valid. Without a valid offset, both
-     * coordinators would create the group without writing a record, and would list it only after some later write.
+     * Builds a commit in which one offset has too much metadata and the other is valid. The valid offset is needed
+     * because both coordinators would otherwise create the group without writing a record, and list it only after a
+     * later write.
      */
     private static OffsetCommitRequestData commitWithTooMuchMetadata(Session s, String group, String topic) {
         var refused = anyOffset(s).setPartitionIndex(1).setCommittedMetadata("x".repeat(MAX_METADATA_CHARS + 1));

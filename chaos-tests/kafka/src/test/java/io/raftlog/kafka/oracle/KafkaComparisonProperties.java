@@ -22,7 +22,10 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.lifecycle.AfterContainer;
 import net.jqwik.api.lifecycle.BeforeContainer;
 
-/** raftlog responds as Kafka does, except for the differences in {@code differences.yaml}. All seeds are fixed. */
+/**
+ * Checks that raftlog responds as Kafka does, except for the differences in {@code differences.yaml}. All seeds are
+ * fixed.
+ */
 @Slow("a real Kafka, and thousands of requests")
 class KafkaComparisonProperties {
     private static final int MAX_COVERAGE_ROUNDS = 200;
@@ -52,7 +55,7 @@ class KafkaComparisonProperties {
         compare(scenario, seed);
     }
 
-    /** Runs each scenario once. Then runs more seeds of the scenarios whose requests have versions not yet compared. */
+    /** Runs each scenario once, then repeats scenarios with new seeds until every request version has been compared. */
     @Example
     void everyAdvertisedVersionOfEveryRequestIsCompared() {
         List<Scenario> next = List.of(Scenario.values());

@@ -9,13 +9,16 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * An entry of {@code differences.yaml}, the one list of what raftlog does differently on purpose. The head of that file
- * explains the fields.
+ * An entry of {@code differences.yaml}, which lists all intentional differences between raftlog and Kafka. The comment
+ * at the top of that file explains the fields.
  */
 record KnownDifference(String subject, String kafka, String raftlog, String reason, List<Match> matches) {
     static final List<KnownDifference> ALL = load();
 
-    /** A pattern for differences. The texts are regular expressions; an omitted one matches everything. */
+    /**
+     * Matches the differences that an entry allows. The string fields are regular expressions, and null matches
+     * anything.
+     */
     record Match(String api, String request, String field, String kafka, String raftlog, boolean diverges) {
         Match {
             Objects.requireNonNull(api, "api");

@@ -16,7 +16,7 @@ class KnownDifferencesTest {
     private static final String TABLE = "(?ms)(^## What differs from Kafka$.*?)(?:^\\|[^\n]*\n)+";
 
     @Test
-    void thePagePrintsTheListThatTheComparisonReads() throws IOException {
+    void theDocumentedTableMatchesDifferencesYaml() throws IOException {
         String table = row("Subject", "Kafka", "raftlog", "Why")
                 + "|---|---|---|---|\n"
                 + KnownDifference.ALL.stream()

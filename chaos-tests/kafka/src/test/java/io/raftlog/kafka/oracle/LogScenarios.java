@@ -46,9 +46,9 @@ final class LogScenarios {
     private final Session s;
     private final String topic;
     /**
-     * Whether the logs may get transactions. If so, fetches use no small size limits, because Kafka's markers are
-     * smaller than raftlog's. Also, no transaction follows an open one, because Kafka lists aborted transactions beyond
-     * the records that it returns.
+     * Whether the scenario may write transactions. If it does, fetches avoid small size limits, because Kafka's
+     * transaction markers are smaller than raftlog's. No further transaction is written once one is left open, because
+     * Kafka's fetch responses would list aborted transactions beyond the returned records.
      */
     private final boolean transactional;
     /** The leader epochs that each partition has had, oldest first. The brokers number them differently. */
@@ -144,7 +144,10 @@ final class LogScenarios {
         log.fetchAll();
     }
 
-    /** Each request must see the effects of those before it, and none of those after it. */
+    /**
+     * Pipelines requests on one connection. Each request must see the effects of all earlier requests, and of no later
+     * ones.
+     */
     static void pipeline(Session s) {
         LogScenarios log = withHistory(s);
         Connection connection = s.connection("pipelined");
@@ -241,7 +244,7 @@ final class LogScenarios {
         }
     }
 
-    // Values
+    // Random field values
 
     private record Named(String name, Uuid id) {}
 
@@ -282,14 +285,14 @@ final class LogScenarios {
     }
 
     /**
-     * Once a transaction is left open, batches have one record, so that no trim splits a batch. Otherwise Kafka's last
-     * stable offset would be a deleted offset.
+     * Returns the number of records for a batch. It is 1 once a transaction is left open, so that DeleteRecords cannot
+     * split a batch. A split would make Kafka report a deleted offset as the last stable offset.
      */
     private int batchSize(int records) {
         return leftOpen ? 1 : records;
     }
 
-    // Requests
+    // Request builders
 
     private ProduceRequestData append(int partition) {
         MemoryRecords records = records();
@@ -362,7 +365,10 @@ final class LogScenarios {
         return new ListOffsetsRequestData().setReplicaId(-1).setTopics(topics);
     }
 
-    /** Asks for the largest timestamp only while no record is deleted, because Kafka could return a deleted record. */
+    /**
+     * Builds a random lookup. MAX_TIMESTAMP is used only before any deletion, because Kafka could return a deleted
+     * record.
+     */
     private ListOffsetsPartition listOffsetsPartition() {
         int partition = partition();
         long timestamp = s.oneIn(2)

@@ -25,15 +25,15 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.Utils;
 
-/** Walks Kafka's generated messages by their schemas, so that no field of any version can be forgotten. */
+/** Traverses Kafka's generated message classes using their schemas, so that every field of every version is covered. */
 final class Messages {
     private static final int MAX_PRINTED_BYTES = 64;
 
     private Messages() {}
 
     /**
-     * Resets what this version cannot carry: fields that it lacks, and nulls that it forbids. So a scenario fills in a
-     * request once for all versions.
+     * Resets the fields that do not exist in this version, and null fields that are not nullable in it. This lets a
+     * scenario build one request for all versions.
      */
     static void downgrade(Message message, short version) {
         try {
@@ -57,7 +57,10 @@ final class Messages {
         }
     }
 
-    /** The fields that this version has, as maps, lists and scalars. Record batches are decoded. */
+    /**
+     * Converts a message to a tree of maps, lists and scalars with the fields of this version. Record batches are
+     * decoded.
+     */
     static Map<String, Object> tree(Message original, short version) {
         Message message = original instanceof FetchResponseData fetched ? byTopic(fetched) : original;
         try {
@@ -75,8 +78,8 @@ final class Messages {
     }
 
     /**
-     * Merges the entries of each topic. A fetch response has one entry for each consecutive run of a topic's
-     * partitions, so the entries would depend on the order of the partitions.
+     * Merges the entries of each topic. A fetch response starts a new topic entry whenever the topic changes from one
+     * partition to the next, so unmerged entries would depend on the order of the partitions.
      */
     private static FetchResponseData byTopic(FetchResponseData response) {
         Map<List<Object>, FetchableTopicResponse> topics = new LinkedHashMap<>();

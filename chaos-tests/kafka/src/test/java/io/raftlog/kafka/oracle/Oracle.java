@@ -28,14 +28,14 @@ final class Oracle implements AutoCloseable {
     private static final int MAX_LINE_LENGTH = 1_500;
 
     /**
-     * The first exchange of a run that has differences which are not in {@code differences.yaml}.
+     * Describes the first exchange of a run with a difference that {@code differences.yaml} does not list.
      *
      * @param summary a text that is equal for all runs that show the same defect
-     * @param report the differences, and all exchanges up to them
+     * @param report the differences, and a transcript of all exchanges so far
      */
     record Mismatch(String summary, String report) {}
 
-    /** @param failure what ended the script early, or null */
+    /** @param failure the exception that ended the scenario early, or null */
     private record Run(List<Exchange> exchanges, Throwable failure) {}
 
     private final Path directory;
@@ -45,13 +45,13 @@ final class Oracle implements AutoCloseable {
     private final Set<Match> used = new HashSet<>();
     private int runs;
 
-    /** @param directory for the data and logs of both brokers; what it contains is deleted first */
+    /** @param directory the directory for the data and logs of both brokers. Its contents are deleted first */
     Oracle(Path directory) throws IOException {
         this.directory = directory.toAbsolutePath();
         Utils.delete(directory.toFile());
         kafka = Broker.kafka(this.directory.resolve("kafka"));
         raftlog = Broker.raftlog(this.directory.resolve("raftlog"));
-        // The node is a process that would outlive this one.
+        // The raftlog node is a separate process, which would keep running if this JVM were terminated.
         Runtime.getRuntime().addShutdownHook(new Thread(this::close));
         kafka.awaitReady();
         raftlog.awaitReady();
@@ -138,7 +138,10 @@ final class Oracle implements AutoCloseable {
         }
     }
 
-    /** The requests that raftlog advertises and that no run has compared so far, as {@link Exchange#kind}. */
+    /**
+     * Returns the request versions that raftlog advertises but no run has compared yet, formatted by
+     * {@link Exchange#kind}.
+     */
     Set<String> notCompared() {
         Set<String> kinds = new TreeSet<>();
         for (var advertised : raftlog.<ApiVersionsResponseData>send(new ApiVersionsRequestData(), 0)
@@ -155,7 +158,7 @@ final class Oracle implements AutoCloseable {
         return kinds;
     }
 
-    /** The requests that runs of this scenario have compared so far, as {@link Exchange#kind}. */
+    /** Returns the request versions that runs of this scenario have compared, formatted by {@link Exchange#kind}. */
     Set<String> comparedBy(Scenario scenario) {
         return Collections.unmodifiableSet(compared.getOrDefault(scenario, Set.of()));
     }

@@ -33,7 +33,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
-/** An idempotent or transactional producer that keeps to the protocol most of the time. */
+/**
+ * Scenarios for an idempotent or transactional producer. Most of its requests are valid, and some violate the protocol.
+ */
 final class ProducerScenarios {
     private static final int TIMEOUT_MS = 600_000;
     private static final long UNKNOWN_PRODUCER = 1L << 40;
@@ -43,21 +45,21 @@ final class ProducerScenarios {
 
     private final Session s;
     private final String topic;
-    /** Null for an idempotent producer. */
+    /** The transactional id, or null if the producer is only idempotent. */
     private final String transactionalId;
     /** Whether the producer uses the second version of the transaction protocol (KIP-890). */
-    private final boolean second;
+    private final boolean transactionV2;
 
     private final List<Sent> sent = new ArrayList<>();
     private long id = -1;
     private short epoch = -1;
     private int[] sequences = new int[PARTITIONS];
 
-    private ProducerScenarios(Session s, String transactionalId, boolean second) {
+    private ProducerScenarios(Session s, String transactionalId, boolean transactionV2) {
         this.s = s;
         this.topic = s.createTopic("t", PARTITIONS, Map.of());
         this.transactionalId = transactionalId;
-        this.second = second;
+        this.transactionV2 = transactionV2;
         var describe = new DescribeProducersRequestData()
                 .setTopics(List.of(new TopicRequest().setName(topic).setPartitionIndexes(List.of(0, 1))));
         s.<DescribeProducersResponseData>sendWhen(
@@ -89,11 +91,13 @@ final class ProducerScenarios {
         new ProducerScenarios(s, s.name("txn"), true).transactions();
     }
 
-    /** A producer of any kind continues after a restart, in the middle of its transaction if it has one. */
+    /**
+     * Restarts the broker while a producer is active. A transactional producer has an open transaction at that time.
+     */
     static void afterRestart(Session s) {
         var producer = new ProducerScenarios(s, s.oneIn(4) ? null : s.name("txn"), s.oneIn(2));
         boolean transactional = producer.transactionalId != null;
-        if (transactional && !producer.second) {
+        if (transactional && !producer.transactionV2) {
             producer.addPartitions(List.of(0, 1));
         }
         producer.produce(0);
@@ -129,7 +133,8 @@ final class ProducerScenarios {
     }
 
     /**
-     * Sends the transaction requests that brokers send each other, and that an operator uses to abort a transaction.
+     * Sends WriteTxnMarkers and AddPartitionsToTxn in the form that brokers use among themselves. Operators also send
+     * WriteTxnMarkers, to abort a transaction.
      */
     static void markers(Session s) {
         var producer = new ProducerScenarios(s, s.name("txn"), false);
@@ -171,7 +176,7 @@ final class ProducerScenarios {
                 case 7, 8, 9 -> end();
                 default -> {
                     int partition = s.between(0, PARTITIONS - 1);
-                    if (!second && !s.oneIn(8)) {
+                    if (!transactionV2 && !s.oneIn(8)) {
                         addPartitions(s.mostly(
                                 List.of(partition),
                                 List.of(),
@@ -214,8 +219,8 @@ final class ProducerScenarios {
         int count = s.between(1, 3);
         int sequence = Math.max(0, sequences[partition] + rarely(0, -1, -2, 1, 100));
         short with = (short) Math.max(0, anyEpoch());
-        // A transactional producer's non-transactional batch never has a newer epoch. The partition would be ahead of
-        // the coordinator and refuse later batches, and only raftlog would then write a marker there.
+        // Never bump the epoch in a non-transactional batch of a transactional producer. The partition would then have
+        // a newer epoch than the coordinator and reject later batches, and only raftlog would write a marker to it.
         short outside = transactionalId == null ? with : (short) Math.max(0, Math.min(with, epoch));
         MemoryRecords records = transactionalId == null || s.oneIn(20)
                 ? MemoryRecords.withIdempotentRecords(
@@ -231,7 +236,8 @@ final class ProducerScenarios {
 
     private void retry() {
         if (!sent.isEmpty()) {
-            // Retry only one of the last three batches, because Kafka detects fewer old duplicates than raftlog.
+            // Retry only one of the last three batches, because Kafka remembers fewer batches per producer than
+            // raftlog.
             send(s.anyOf(sent.subList(Math.max(0, sent.size() - 3), sent.size())));
         }
     }
@@ -240,7 +246,7 @@ final class ProducerScenarios {
         ProduceRequestData request = Batches.produce(s, topic, batch.partition(), batch.records())
                 .setTransactionalId(transactionalId == null ? null : rarely(transactionalId, null, s.name("unknown")));
         ProduceResponseData response =
-                s.send(request, second ? s.between(12, 13) : s.between(ApiKeys.PRODUCE.oldestVersion(), 11));
+                s.send(request, transactionV2 ? s.between(12, 13) : s.between(ApiKeys.PRODUCE.oldestVersion(), 11));
         return Errors.forCode(response.responses()
                 .iterator()
                 .next()
@@ -262,7 +268,7 @@ final class ProducerScenarios {
     }
 
     private void commitOffsets() {
-        if (!second && !s.oneIn(8)) {
+        if (!transactionV2 && !s.oneIn(8)) {
             s.send(new AddOffsetsToTxnRequestData()
                     .setTransactionalId(anyTransactionalId())
                     .setProducerId(anyId())
@@ -286,7 +292,7 @@ final class ProducerScenarios {
                         .setTopics(List.of(new TxnOffsetCommitRequestTopic()
                                 .setName(anyTopic())
                                 .setPartitions(offsets))),
-                second ? 5 : s.between(0, 4));
+                transactionV2 ? 5 : s.between(0, 4));
     }
 
     private void end() {
@@ -295,12 +301,12 @@ final class ProducerScenarios {
                 .setProducerId(anyId())
                 .setProducerEpoch(anyEpoch())
                 .setCommitted(s.oneIn(2));
-        int version = second ? 5 : s.between(0, 4);
+        int version = transactionV2 ? 5 : s.between(0, 4);
         EndTxnResponseData response = s.send(request, version);
         if (s.oneIn(4)) {
             s.send(request.duplicate().setCommitted(s.oneIn(2)), version);
         }
-        if (second && response.errorCode() == 0) {
+        if (transactionV2 && response.errorCode() == 0) {
             continueAs(response.producerId(), response.producerEpoch());
         }
     }

@@ -2,7 +2,7 @@ package io.raftlog.kafka.oracle;
 
 import java.util.function.Consumer;
 
-/** The scripts that the oracle runs. Each draws a short sequence of requests from its {@link Session}. */
+/** The scenarios that {@link Oracle} runs. Each sends a short sequence of random requests through a {@link Session}. */
 enum Scenario {
     // Record batches
     BATCH_CONTENT(10, BatchScenarios::content),

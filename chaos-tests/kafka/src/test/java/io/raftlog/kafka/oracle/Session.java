@@ -24,10 +24,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * One run of a scenario against one broker: its random choices, its connections, and the record of its requests.
+ * One run of a scenario against one broker. It holds the random generator and the connections, and records all
+ * requests.
  *
- * <p>The other broker's session has the same seed. So both send the same requests as long as the responses agree. A
- * scenario must not choose by ids, by the order of a response's elements, or by the clock.
+ * <p>The sessions of both brokers have the same seed, so they send the same requests as long as the responses agree.
+ * For this to hold, a scenario's control flow must not depend on ids, on the order of response elements, or on the
+ * time.
  *
  * <p>Confined to one thread.
  */
@@ -42,7 +44,7 @@ final class Session implements AutoCloseable {
 
     final SplittableRandom random;
 
-    /** A timestamp for records, a minute before the run and the same for both brokers. It is compared exactly. */
+    /** The base timestamp for records: one minute before the run, and equal for both brokers, so it gets no alias. */
     final long pastMs;
 
     private final String prefix;
@@ -60,12 +62,15 @@ final class Session implements AutoCloseable {
         return "run" + run + "-";
     }
 
-    /** A name for a topic, group or transaction that no other run uses. Listings leave out those of other runs. */
+    /**
+     * Returns a name for a topic, group or transaction that is unique to this run. Names from other runs are filtered
+     * out of responses.
+     */
     String name(String suffix) {
         return prefix + suffix;
     }
 
-    /** A random one of the choices, which may include null. */
+    /** Returns one of the choices at random. The choices may include null. */
     @SafeVarargs
     final <T> T anyOf(T... choices) {
         return choices[random.nextInt(choices.length)];
@@ -75,7 +80,7 @@ final class Session implements AutoCloseable {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    /** The usual value four times out of five, else one of the edge values. */
+    /** Returns {@code usual} with a probability of 80%, and otherwise a random edge case. */
     @SafeVarargs
     final <T> T mostly(T usual, T... edges) {
         return oneIn(5) ? anyOf(Arrays.asList(edges)) : usual;
@@ -95,34 +100,37 @@ final class Session implements AutoCloseable {
         return Stream.generate(element).limit(between(min, max)).collect(Collectors.toCollection(ArrayList::new));
     }
 
-    /** Any version that Kafka serves. */
+    /** Returns a random version of the API that Kafka supports. */
     short version(ApiKeys api) {
         return (short) between(api.oldestVersion(), api.latestVersion(false));
     }
 
-    /** Sends a request in any version. */
-    @SuppressWarnings("TypeParameterUnusedInFormals") // See Connection.send.
+    /** Sends a request in a random version. */
+    @SuppressWarnings("TypeParameterUnusedInFormals") // The response type cannot be inferred; see Connection.send.
     <R extends ApiMessage> R send(ApiMessage request) {
         return send(request, version(ApiKeys.forId(request.apiKey())));
     }
 
     /** Sends a request on the connection {@code main}, and waits for the response and for the request's effects. */
-    @SuppressWarnings("TypeParameterUnusedInFormals") // See Connection.send.
+    @SuppressWarnings("TypeParameterUnusedInFormals") // The response type cannot be inferred; see Connection.send.
     <R extends ApiMessage> R send(ApiMessage request, int version) {
         R response = connection("main").send(request, version);
         broker.awaitEffects(request);
         return response;
     }
 
-    /** Repeats a request that changes nothing until its response is as wanted, and then sends it to be compared. */
+    /**
+     * Polls with a read-only request until the response satisfies {@code wanted}. Then sends the request once more, and
+     * records only that exchange for the comparison.
+     */
     <R extends ApiMessage> R sendWhen(ApiMessage request, int version, Predicate<R> wanted) {
         Broker.await(request.toString(), () -> wanted.test(broker.send(request, version)));
         return send(request, version);
     }
 
     /**
-     * A named connection, for pipelined requests and for requests that wait for each other. All requests on it are
-     * compared.
+     * Returns the connection with this name, creating it if needed. Scenarios use extra connections for pipelined and
+     * blocking requests. All requests on them are compared.
      */
     Connection connection(String name) {
         return connections.computeIfAbsent(name, unused -> new Connection(broker.address, calls::add));
@@ -152,7 +160,7 @@ final class Session implements AutoCloseable {
         return topic.name();
     }
 
-    /** Compares a topic's metadata. Its id and its current leader epochs are aliased from here on. */
+    /** Sends a Metadata request for the topic, which also assigns aliases to its id and its current leader epochs. */
     void describe(String topic) {
         var request = new MetadataRequestData().setAllowAutoTopicCreation(false);
         send(request.setTopics(List.of(new MetadataRequestTopic().setName(topic))), 12);
@@ -167,7 +175,10 @@ final class Session implements AutoCloseable {
         return metadata(topic).map(MetadataResponseTopic::topicId).orElse(UNKNOWN_TOPIC_ID);
     }
 
-    /** The partition's leader epoch at this broker, or -1. Kafka begins with 0, raftlog with 1. */
+    /**
+     * Returns the partition's leader epoch on this broker, or -1 if it is unknown. The first epoch is 0 in Kafka and 1
+     * in raftlog.
+     */
     int leaderEpoch(String topic, int partition) {
         return metadata(topic).stream()
                 .flatMap(found -> found.partitions().stream())

@@ -31,7 +31,10 @@ final class StreamsGroupScenarios {
         this.memberId = memberId;
     }
 
-    /** The first heartbeat makes the broker create a repartition topic and a changelog. */
+    /**
+     * Runs a group with two members. The first heartbeat makes the broker create a repartition topic and a changelog
+     * topic.
+     */
     static void members(Session s) {
         var first = new StreamsGroupScenarios(s, "first");
         var second = new StreamsGroupScenarios(s, "second");
@@ -71,7 +74,7 @@ final class StreamsGroupScenarios {
     }
 
     /**
-     * Each heartbeat is the first of its group, and most are invalid. The source topic does not exist, so no internal
+     * Sends heartbeats to new groups. Most heartbeats are invalid. The source topic does not exist, so no internal
      * topic is created.
      */
     static void invalidHeartbeats(Session s) {

@@ -24,7 +24,7 @@ final class TopicScenarios {
 
     private TopicScenarios() {}
 
-    /** One of a few names, so that they repeat, or one that no topic can have. */
+    /** Returns a random topic name. It is usually valid, and drawn from a small set so that names repeat. */
     static String name(Session s) {
         return s.mostly(
                 s.name(s.anyOf("a", "b", "c.d", "c_d")),
@@ -133,7 +133,8 @@ final class TopicScenarios {
                             .setAllowAutoTopicCreation(false),
                     s.between(4, ApiKeys.METADATA.latestVersion()));
         }
-        // Before version 4 every request allows creation. Version 0 requests all topics with an empty list.
+        // Before version 4, a request cannot disable topic auto-creation. In version 0, an empty list requests all
+        // topics.
         s.send(new MetadataRequestData().setTopics(List.of()), s.between(0, 3));
         s.send(new MetadataRequestData().setTopics(null), s.between(1, ApiKeys.METADATA.latestVersion()));
         for (int i = 0; i < 3; i++) {

@@ -1,5 +1,5 @@
 /**
- * Kafka as the oracle of raftlog's Kafka port.
+ * Differential tests of raftlog's Kafka listener, with a real Kafka broker as the oracle.
  *
  * <pre>
  *                 ┌─► Session ─► Kafka   ─► exchanges ─┐
@@ -7,7 +7,7 @@
  *                 └─► Session ─► raftlog ─► exchanges ─┘
  * </pre>
  *
- * A scenario is a script that draws its requests from a seed. It runs once against each broker, and takes ids and
- * epochs from that broker's responses. The responses are then compared field by field.
+ * A scenario generates random requests from a seed. It runs once against each broker, and takes ids and epochs from
+ * that broker's responses. The responses are then compared field by field.
  */
 package io.raftlog.kafka.oracle;

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Bugs of appending for Kafka's producers. */
+/** Injected bugs in the handling of Kafka produce requests. */
 public final class ProduceBugs {
     /** The limit is so low that even a partition on a single node with a fast disk becomes busy. */
     private static final long BUSY_BYTES = 1 << 20;

@@ -5,7 +5,7 @@ import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.TransactionEnd;
 import java.util.concurrent.CompletableFuture;
 
-/** Bugs of transactions. */
+/** Injected bugs in the transaction coordinator. */
 public final class TransactionBugs {
     private TransactionBugs() {}
 

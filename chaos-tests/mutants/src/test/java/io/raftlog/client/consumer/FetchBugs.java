@@ -2,7 +2,7 @@ package io.raftlog.client.consumer;
 
 import io.raftlog.record.RecordBatch;
 
-/** Bugs of reading. */
+/** Injected bugs in the consumer's fetch path. */
 public final class FetchBugs {
     private FetchBugs() {}
 

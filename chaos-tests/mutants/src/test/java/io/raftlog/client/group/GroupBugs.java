@@ -2,12 +2,12 @@ package io.raftlog.client.group;
 
 import java.util.TreeSet;
 
-/** Bugs of members of a group. */
+/** Injected bugs in the client side of consumer groups. */
 public final class GroupBugs {
     private GroupBugs() {}
 
     /** Commits offsets of unfinished records. */
-    @SuppressWarnings("NonApiType") // It replaces a call on exactly this class.
+    @SuppressWarnings("NonApiType") // The type must match the receiver of the replaced call.
     public static boolean nothingInFlight(TreeSet<?> inFlight) {
         return true;
     }

@@ -3,7 +3,7 @@ package io.raftlog.client.internal;
 import io.raftlog.model.TopicPartition;
 import java.util.OptionalLong;
 
-/** Bugs of consumers. */
+/** Injected bugs in the consumer. */
 public final class ClientBugs {
     private ClientBugs() {}
 

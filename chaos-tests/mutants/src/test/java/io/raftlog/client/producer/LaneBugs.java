@@ -4,7 +4,7 @@ import io.raftlog.client.routing.Failure;
 import io.raftlog.client.routing.ProducerIdentity;
 import org.jspecify.annotations.Nullable;
 
-/** Bugs of a producer's lane. */
+/** Injected bugs in the producer's per-partition queue, {@code PartitionLane}. */
 public final class LaneBugs {
     private LaneBugs() {}
 
@@ -13,7 +13,7 @@ public final class LaneBugs {
         return batch.isInDoubt() ? null : batch.identity;
     }
 
-    /** Reports an unknown outcome as "did not happen". */
+    /** Reports an unknown outcome as a definite failure. */
     public static Failure definite(Failure failure) {
         return new Failure(failure.refusal(), true, failure.leader());
     }

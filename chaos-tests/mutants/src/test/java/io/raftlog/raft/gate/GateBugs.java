@@ -3,11 +3,13 @@ package io.raftlog.raft.gate;
 import io.raftlog.raft.workaround.Vote;
 import java.util.List;
 
-/** Bugs of the start gate. */
+/** Injected bugs in the start gate, which checks a replica's Raft log before the replica may vote. */
 public final class GateBugs {
     private GateBugs() {}
 
-    /** Ignores the other files that record how long the Raft log was, so any shorter log is taken for a torn write. */
+    /**
+     * Ignores the files that record the length of the Raft log, so that any truncation is mistaken for a torn write.
+     */
     public static List<?> noClaims(GateDecision decision) {
         return List.of();
     }

@@ -7,7 +7,7 @@ import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 
-/** Bugs around Ratis. */
+/** Injected bugs in the integration with Ratis. */
 public final class RaftBugs {
     private RaftBugs() {}
 
@@ -26,7 +26,7 @@ public final class RaftBugs {
     }
 
     /** Skips the leadership check and relies on Ratis, which confirms its leadership only once per commit index. */
-    public static CompletableFuture<Void> unasked(PeerTransport transport, RaftServer.Division division) {
+    public static CompletableFuture<Void> unconfirmed(PeerTransport transport, RaftServer.Division division) {
         return CompletableFuture.completedFuture(null);
     }
 

@@ -2,7 +2,7 @@ package io.raftlog.raft.transport;
 
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 
-/** Bugs of the peer transport. */
+/** Injected bugs in the peer transport. */
 public final class TransportBugs {
     private TransportBugs() {}
 

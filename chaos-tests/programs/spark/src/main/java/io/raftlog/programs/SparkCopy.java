@@ -3,9 +3,9 @@ package io.raftlog.programs;
 import org.apache.spark.sql.SparkSession;
 
 /**
- * Copies the topic {@code input} to {@code output} at least once, which is all that Spark's sink promises. The source keeps
- * {@code failOnDataLoss}, so the query ends if offsets go back or records are missing. The arguments are {@code
- * bootstrap.servers} and a folder for checkpoints.
+ * Copies the topic {@code input} to {@code output} at least once, which is the guarantee of Spark's Kafka sink. The
+ * source leaves {@code failOnDataLoss} enabled, so the query fails if offsets go back or records are missing. The
+ * arguments are {@code bootstrap.servers} and a folder for checkpoints.
  */
 public final class SparkCopy {
     private SparkCopy() {}

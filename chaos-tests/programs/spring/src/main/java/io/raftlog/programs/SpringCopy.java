@@ -45,7 +45,7 @@ public class SpringCopy {
         records.forEach(record -> template().send("output", record.key(), record.value()));
     }
 
-    /** The three kinds of topics in the manual: compacted, compressed, and with two assigned replicas. */
+    /** Declares the three kinds of topics from Spring Kafka's manual: compacted, compressed, and manually assigned. */
     @Bean
     KafkaAdmin.NewTopics topics() {
         return new KafkaAdmin.NewTopics(
@@ -95,7 +95,7 @@ public class SpringCopy {
         listeners.setConsumerFactory(
                 new DefaultKafkaConsumerFactory<>(settings, new StringDeserializer(), new StringDeserializer()));
         listeners.getContainerProperties().setKafkaAwareTransactionManager(new KafkaTransactionManager<>(producers()));
-        // By default Spring skips a record after ten failed transactions.
+        // Retry forever. By default Spring skips a record after ten failed transactions.
         listeners.setAfterRollbackProcessor(
                 new DefaultAfterRollbackProcessor<>(new FixedBackOff(100, FixedBackOff.UNLIMITED_ATTEMPTS)));
         return listeners;

@@ -35,7 +35,7 @@ final class AckTimes {
         }
     }
 
-    /** Resets the measurement when a fault begins. The current gap still counts. */
+    /** Resets the measurement when a fault begins. A gap that is in progress is measured from its real start. */
     synchronized void faultBegins(long nowNanos) {
         Arrays.fill(maxGapNanos, 0);
         Arrays.fill(firstAfterFaultNanos, NONE);
@@ -43,7 +43,10 @@ final class AckTimes {
         doneNanos = NONE;
     }
 
-    /** Marks that the fault has taken effect. A partition has resumed once it acknowledges a record sent after this. */
+    /**
+     * Marks that the fault has taken effect. A partition has resumed once it acknowledges a record that was sent after
+     * this call.
+     */
     synchronized void faultDone(long nowNanos) {
         doneNanos = nowNanos;
     }

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures raftlog itself, each time on a new cluster: how long writing and commits pause when a node fails, and what
- * groups cost. It is not run with the tests; {@code docs/testing.md} says how it is run.
+ * Benchmarks that each start a new cluster. They measure how long writes and offset commits stall when a node fails,
+ * and the cost of consumer groups. The build does not run them; see {@code docs/testing.md}.
  */
 class ClusterBench {
     private static final int PARTITIONS = Integer.getInteger("raftlog.bench.partitions", 6);
@@ -72,8 +72,8 @@ class ClusterBench {
     }
 
     /**
-     * Measures failovers. {@code raftlog.bench.kind} selects the fault: {@code leader} or {@code follower} kills such a
-     * node, and {@code pause} suspends a leader's process for a while.
+     * Measures failovers. {@code raftlog.bench.kind} selects the fault: {@code leader} kills a leader, {@code follower}
+     * kills a follower, and {@code pause} suspends a leader's process.
      */
     @Test
     void failover() throws Exception {

@@ -9,9 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/**
- * Commits offsets as fast as the coordinator responds. Each of several groups has one member with one commit in flight.
- */
+/** Measures the throughput of offset commits. Each group has one member, which keeps one commit in flight. */
 public final class CommitBench {
     private final RaftlogClient client;
     private final Topic topic;
@@ -24,7 +22,7 @@ public final class CommitBench {
     /**
      * The result of the benchmark.
      *
-     * @param partitionsEach how many offsets one commit has
+     * @param partitionsEach the number of partitions in each commit
      */
     public record Result(
             int committers,

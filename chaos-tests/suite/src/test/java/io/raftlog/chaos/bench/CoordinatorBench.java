@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Repeatedly kills the metadata leader, which is also the group coordinator, while a member commits. Measures how long
  * it takes until the metadata has a new leader, and until a commit is acknowledged again.
  *
- * <p>Confined to one thread; uses one more for committing.
+ * <p>Confined to one thread. The commits are sent from a background thread.
  */
 public final class CoordinatorBench {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

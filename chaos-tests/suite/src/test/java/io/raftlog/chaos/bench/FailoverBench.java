@@ -23,10 +23,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kills or pauses one node of a local cluster after the other while every partition is written at a steady rate, and
- * measures how long its partitions stay without acknowledgements.
+ * Repeatedly kills or pauses a node of a local cluster while all partitions are written at a steady rate. Measures how
+ * long the node's partitions go without an acknowledgement.
  *
- * <p>Confined to one thread; uses one more for writing.
+ * <p>Confined to one thread. The records are sent from a background thread.
  */
 public final class FailoverBench {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -38,17 +38,17 @@ public final class FailoverBench {
 
     /** The fault to inject. */
     public enum Kind {
-        /** {@code kill -9} of a node that leads. */
+        /** {@code kill -9} of a partition leader. */
         LEADER,
-        /** {@code kill -9} of a node that follows. */
+        /** {@code kill -9} of a follower. */
         FOLLOWER,
-        /** {@code kill -STOP} of a node that leads. */
+        /** {@code kill -STOP} of a partition leader. */
         PAUSE
     }
 
     /**
      * @param rate records per second, over all partitions
-     * @param settle how long to write after a cluster is healthy and before the next fault
+     * @param settle how long to wait between the cluster becoming healthy and the next fault
      */
     public record Plan(Kind kind, int runs, double rate, Duration settle) {
         public Plan {
@@ -144,7 +144,7 @@ public final class FailoverBench {
         return new Run(victim, own.size(), spread.median(), spread.worst(), othersGap);
     }
 
-    /** Selects a different node in each run, as far as the kind of fault allows. */
+    /** Selects the node to fail, rotating through the nodes that are eligible for this kind of fault. */
     private int victim(int[] leaders, int run) {
         List<Integer> nodes =
                 IntStream.rangeClosed(1, cluster.addresses().size()).boxed().toList();
@@ -193,7 +193,7 @@ public final class FailoverBench {
         }
     }
 
-    /** Writes to the partitions in turn until the measurement ends. */
+    /** Writes to the partitions round-robin until the measurement ends. */
     private void write(RecordSender producer) {
         Pacer pacer = Pacer.ofRate(plan.rate(), System.nanoTime());
         for (long i = 0; writing; i++) {
@@ -214,7 +214,7 @@ public final class FailoverBench {
                 });
     }
 
-    /** Rounded to a tenth of a millisecond. */
+    /** Converts a duration to milliseconds, rounded to one decimal. */
     private static double millis(Duration duration) {
         return Math.round(duration.toNanos() / (double) TimeUnit.MILLISECONDS.toNanos(1) * 10) / 10.0;
     }

@@ -14,9 +14,9 @@ import java.util.List;
 public record FailoverResult(List<Run> runs, Spread runMs, Spread partitionMs, Spread othersGapMs) {
     /**
      * @param node the node that was killed or paused
-     * @param led how many partitions it led
-     * @param worstMs the time until the last of those partitions accepted writes again; 0 if the node led none
-     * @param othersGapMs the longest time without an acknowledgement in a partition that it did not lead
+     * @param led the number of partitions that the node led
+     * @param worstMs the time until all partitions that the node led accepted writes again; 0 if it led none
+     * @param othersGapMs the longest time without an acknowledgement in a partition that the node did not lead
      */
     public record Run(int node, int led, double medianMs, double worstMs, double othersGapMs) {}
 

@@ -25,9 +25,9 @@ final class GroupCommitter {
     private final Map<TopicPartition, Long> ends;
 
     /**
-     * Returns when the member has all partitions.
+     * Joins a new group, and blocks until the member is assigned all partitions.
      *
-     * @param partitions how many offsets each commit has
+     * @param partitions the number of partitions in each commit
      */
     GroupCommitter(RaftlogClient client, Topic topic, int partitions) {
         this.client = client;

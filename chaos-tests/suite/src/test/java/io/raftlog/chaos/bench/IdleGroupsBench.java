@@ -18,7 +18,7 @@ import java.util.function.IntConsumer;
 public final class IdleGroupsBench {
     private static final int CONCURRENCY = 16;
     /**
-     * The rate is limited because a leaving member cancels its fetches, and a node closes a connection that has a
+     * Limits the rate of group creation. A leaving member cancels its fetches, and a node closes a connection after a
      * thousand cancellations in ten seconds.
      */
     private static final double GROUPS_PER_SECOND = 25;
@@ -46,7 +46,7 @@ public final class IdleGroupsBench {
      * @param progress called periodically with the number of groups
      */
     public Optional<Result> run(int groups, Duration duration, IntConsumer progress) throws InterruptedException {
-        // Before each sample, wait for the work of starting nodes or creating groups to end.
+        // Before each sample, let the nodes finish their startup or the creation of groups.
         TimeUnit.NANOSECONDS.sleep(duration.toNanos());
         Optional<Double> without = coresUsed(duration);
         List<GroupCommitter> all = new ArrayList<>();
@@ -72,12 +72,12 @@ public final class IdleGroupsBench {
     private List<GroupCommitter> createGroups(int count, ExecutorService threads) {
         List<CompletableFuture<GroupCommitter>> joining = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            joining.add(CompletableFuture.supplyAsync(this::committed, threads));
+            joining.add(CompletableFuture.supplyAsync(this::createGroup, threads));
         }
         return joining.stream().map(CompletableFuture::join).toList();
     }
 
-    private GroupCommitter committed() {
+    private GroupCommitter createGroup() {
         GroupCommitter committer = new GroupCommitter(client, topic, 1);
         committer.commit();
         committer.leave();

@@ -16,7 +16,7 @@ import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Repeatedly adds a member to a reading group, and measures how long each partition delivers no records. */
+/** Repeatedly adds a member to a consumer group, and measures how long each partition delivers no records. */
 public final class RebalanceBench {
     private static final Duration POLL = Duration.ofMillis(100);
     private static final Duration QUIET = Duration.ofSeconds(3);
@@ -43,8 +43,8 @@ public final class RebalanceBench {
      *
      * @param members the number of members, including the new one
      * @param settledMs the time that each join took
-     * @param movedPauseMs for how long a partition that moved delivered no records
-     * @param othersGapMs the longest gap of each other partition
+     * @param movedPauseMs the time without records, for each partition that was reassigned
+     * @param othersGapMs the longest time without records, for each partition that kept its owner
      */
     public record Result(
             int members,
@@ -123,7 +123,7 @@ public final class RebalanceBench {
         return (System.nanoTime() - begun) / 1e6;
     }
 
-    /** The newest member leaves, and the others take over its partitions. */
+    /** Removes the newest member, and waits until the others have taken over its partitions. */
     private void departure(List<Member> members) throws InterruptedException {
         Member last = members.remove(members.size() - 1);
         last.leaving = true;
@@ -146,7 +146,7 @@ public final class RebalanceBench {
         }
     }
 
-    /** When a partition last delivered a record, and to which member. */
+    /** Tracks the owner of a partition, and the gaps between the records that it delivers. */
     private static final class Timeline {
         private int owner = -1;
         private long lastNanos;

@@ -16,8 +16,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * The page of commands is the same as {@code --help}. This test is in the package of the commands because they are not
- * public.
+ * Checks that docs/cli.md matches the output of {@code --help}. The test is in this package because the command classes
+ * are package-private.
  */
 class CliReferenceTest {
     @Test

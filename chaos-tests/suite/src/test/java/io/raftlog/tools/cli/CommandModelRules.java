@@ -18,7 +18,7 @@ class CommandModelRules {
     private final List<CommandLine> commands = all(Main.commandLine(Stdio.ofProcess()));
 
     @Test
-    void everyCommandSaysWhatItDoes() {
+    void everyCommandHasADescription() {
         assertThat(commands)
                 .allSatisfy(command -> assertThat(
                                 command.getCommandSpec().usageMessage().description())
@@ -51,7 +51,7 @@ class CommandModelRules {
      * because they cannot harm data. Local commands name their directory instead.
      */
     @Test
-    void whatCanBeTriedFirstNamesTheClusterThatItChanges() {
+    void commandsWithADryRunNameTheClusterThatTheyChange() {
         Set<String> adding = Set.of("raftlog produce", "raftlog topic produce", "raftlog topic create");
 
         assertThat(commands)
@@ -64,7 +64,7 @@ class CommandModelRules {
     }
 
     @Test
-    void whatScriptsRelyOnIsThere() {
+    void theCommandsAndOptionsThatScriptsUseExist() {
         List<String> names = commands.stream().map(CommandModelRules::name).toList();
 
         assertThat(names)

@@ -23,7 +23,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.OffsetAndMetadata;
 import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 
-/** Bugs of the group coordinator. */
+/** Injected bugs in the group coordinator. */
 public final class CoordinatorBugs {
     private CoordinatorBugs() {}
 
@@ -33,7 +33,7 @@ public final class CoordinatorBugs {
         return true;
     }
 
-    /** Keeps the pending records of a key that is deleted. */
+    /** Keeps the pending transactional records of a key when a tombstone deletes the key. */
     public static List<GroupRecord> ignoresTombstones(PendingRecords pending, GroupRecord later) {
         return later.value() == null ? List.of() : pending.replace(later);
     }
@@ -57,12 +57,12 @@ public final class CoordinatorBugs {
         }
     }
 
-    /** The last commit wins, even if its offset is lower. */
+    /** Allows every commit, even one that moves the offset back. */
     public static Optional<Refusal> mayGoBack(Commit commit, Offset offset, Offset before) {
         return Optional.empty();
     }
 
-    /** Assigns partitions to a member while others still have them. */
+    /** Assigns partitions to a member while other members still own them. */
     public static Set<PartitionId> target(GroupIndex index, MemberKey member) {
         return index.target(member);
     }
