@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What run fetches: Kafka's server and tools, and the logging that its own distribution adds. -->
+<!-- The dependencies that the run script downloads: Kafka's server and tools, and its logging libraries. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
     <modelVersion>4.0.0</modelVersion>
     <groupId>io.raftlog</groupId>

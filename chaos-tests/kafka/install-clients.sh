@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs the Kafka clients of other languages that the tests of this module run: kcat, librdkafka and kafka-python from the
-# distribution's packages (Debian, Ubuntu), kafkajs from npm. And Chromium, which renders the page of an example. Tests
-# of what cannot be installed are skipped, and say why.
+# distribution's packages (Debian, Ubuntu), kafkajs from npm. Also installs Chromium, which renders an example's web page.
+# If a client cannot be installed, its tests are skipped with the reason.
 cd "$(dirname "$0")" || exit 1
 failed=0
 

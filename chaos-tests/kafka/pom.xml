@@ -9,7 +9,7 @@
   </parent>
   <artifactId>raftlog-kafka-tests</artifactId>
   <name>raftlog kafka tests</name>
-  <description>What people run on Kafka, unmodified, on raftlog.</description>
+  <description>Runs Kafka's clients, tools and applications, unmodified, against raftlog.</description>
 
   <!-- These tests are a separate module because their dependencies are not redistributed, and the other tests do not
        need them on their class path. -->

@@ -14,13 +14,13 @@ import (
 
 var codecs = []sarama.CompressionCodec{sarama.CompressionNone, sarama.CompressionGZIP, sarama.CompressionSnappy}
 
-// copier has the producer of each partition.
+// copier is the consumer group handler. It holds one producer per partition.
 type copier []sarama.SyncProducer
 
 func (copier) Setup(sarama.ConsumerGroupSession) error   { return nil }
 func (copier) Cleanup(sarama.ConsumerGroupSession) error { return nil }
 
-// ConsumeClaim sends all messages that have arrived together, so that batches have several records.
+// ConsumeClaim sends all available messages in one call, so that batches have several records.
 func (producers copier) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
 	var copies []*sarama.ProducerMessage
 	for message := range claim.Messages() {
@@ -44,7 +44,7 @@ func (producers copier) ConsumeClaim(session sarama.ConsumerGroupSession, claim 
 
 func newConfig() *sarama.Config {
 	config := sarama.NewConfig()
-	// Kafka 4 no longer serves the request versions that Sarama picks by default. A retention selects OffsetCommit v2.
+	// Kafka 4 no longer serves the request versions that Sarama picks by default. Setting a retention selects OffsetCommit v2.
 	config.Version = sarama.V2_2_0_0
 	config.Consumer.Offsets.Retention = 24 * time.Hour
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest

@@ -35,7 +35,7 @@ static int worked(const char *what, rd_kafka_error_t *error) {
     return 0;
 }
 
-/* Reads again what was read since the last commit. */
+/* Rewinds the consumer to its last committed offsets. */
 static void rewind_to_committed(rd_kafka_t *consumer, rd_kafka_topic_partition_list_t *read) {
     rd_kafka_resp_err_t error = rd_kafka_committed(consumer, read, TIMEOUT_MS);
     if (error) {
@@ -66,7 +66,7 @@ int main(int count, char **arguments) {
 
     int payments = atoi(arguments[2]);
     for (int paid = 0, transaction = 1; paid < payments; transaction++) {
-        /* Taken before the poll: if the group rebalances during the poll, the offsets must be refused. */
+        /* Get the group metadata before the poll, so that the offsets are rejected if the poll rebalances. */
         rd_kafka_consumer_group_metadata_t *member = rd_kafka_consumer_group_metadata(consumer);
         rd_kafka_topic_partition_list_t *next = rd_kafka_topic_partition_list_new(1);
         int read = 0, sent = 1;

@@ -14,7 +14,7 @@ final class KafkaReadmeExample {
     private KafkaReadmeExample() {}
 
     // README begins
-    static String kafkaClient(String cluster) throws Exception { // as "127.0.0.1:9092"
+    static String kafkaClient(String cluster) throws Exception { // e.g. "127.0.0.1:9092"
         var settings = Map.<String, Object>of(
                 "bootstrap.servers", cluster, "group.id", "audit", "auto.offset.reset", "earliest");
         try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {

@@ -11,7 +11,7 @@ final class ReadmeExample {
     private ReadmeExample() {}
 
     // README begins
-    static List<String> payments(String cluster) throws Exception { // as "127.0.0.1:9401,127.0.0.1:9402"
+    static List<String> payments(String cluster) throws Exception { // e.g. "127.0.0.1:9401,127.0.0.1:9402"
         var text = Serdes.string();
         try (var client = RaftlogClient.connect(cluster)) {
             client.admin()
@@ -27,7 +27,7 @@ final class ReadmeExample {
                     .topics("payments")
                     .build()) {
                 var records = consumer.poll(Duration.ofSeconds(10));
-                consumer.commitSync(); // or leave it out: the next poll says that these are done
+                consumer.commitSync(); // optional: the next poll also marks these records as processed
                 return records.stream().map(r -> r.key() + " paid " + r.value()).toList();
             }
         }
