@@ -82,7 +82,10 @@ final class CommittedOffsets implements Detector {
      *     causing further findings
      */
     private static Stream<Finding> regressions(
-            GroupPartition partition, List<Commit> commits, List<Response> responses, Predicate<Response> isLowerBound) {
+            GroupPartition partition,
+            List<Commit> commits,
+            List<Response> responses,
+            Predicate<Response> isLowerBound) {
         Stream<Commit> returned = responses.stream()
                 .filter(response -> response.offset().isPresent() && isLowerBound.test(response))
                 .map(response ->

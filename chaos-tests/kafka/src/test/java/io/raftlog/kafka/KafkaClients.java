@@ -43,7 +43,8 @@ record KafkaClients(String servers) {
             long deadline = System.nanoTime() + DEADLINE.toNanos();
             while (!condition.test(read)) {
                 if (System.nanoTime() > deadline) {
-                    throw new AssertionError("the condition is still false after " + DEADLINE + " and " + read.size() + " records");
+                    throw new AssertionError(
+                            "the condition is still false after " + DEADLINE + " and " + read.size() + " records");
                 }
                 consumer.poll(Duration.ofMillis(200)).forEach(read::add);
             }

@@ -77,7 +77,8 @@ class AllKilledUnderLoadTest {
         var killed = new AtomicBoolean();
         var writer = new Thread(() -> write(acknowledgements, killed), "writer");
         writer.start();
-        assertThat(acknowledgements.await(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        assertThat(acknowledgements.await(DEADLINE.toSeconds(), TimeUnit.SECONDS))
+                .isTrue();
         var killers = new ArrayList<Thread>();
         for (int node = 1; node <= NODES; node++) {
             int victim = node;

@@ -77,7 +77,9 @@ class BackupUnderLoadTest {
                 @Override
                 public void warn(String line) {}
             });
-            assertThat(count(acknowledged)).as("records written during the backup").isGreaterThan(count(before));
+            assertThat(count(acknowledged))
+                    .as("records written during the backup")
+                    .isGreaterThan(count(before));
 
             stopped.set(true);
             writer.join();

@@ -57,7 +57,9 @@ class WrongClocksTest {
 
     @BeforeEach
     void startCluster() {
-        assumeTrue(FaultKind.CLOCK.unavailable().isEmpty(), () -> "clock faults are unavailable: " + FaultKind.CLOCK.unavailable());
+        assumeTrue(
+                FaultKind.CLOCK.unavailable().isEmpty(),
+                () -> "clock faults are unavailable: " + FaultKind.CLOCK.unavailable());
         LocalCluster cluster = LocalCluster.create(
                 folder.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT

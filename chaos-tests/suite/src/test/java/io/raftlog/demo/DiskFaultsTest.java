@@ -114,7 +114,9 @@ class DiskFaultsTest {
 
     @Test
     void aNodeStopsAfterAFailedFsyncAndRejoins() throws Exception {
-        assumeTrue(SystemCallFault.unavailable().isEmpty(), () -> "cannot inject faults: " + SystemCallFault.unavailable());
+        assumeTrue(
+                SystemCallFault.unavailable().isEmpty(),
+                () -> "cannot inject faults: " + SystemCallFault.unavailable());
         try (DiskCluster cluster = new DiskCluster(folder, 22_701, Map.of())) {
             cluster.start();
             try (DiskCluster.Writing writing = cluster.new Writing("orders", RECORDS)) {

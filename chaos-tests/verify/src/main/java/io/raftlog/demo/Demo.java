@@ -25,10 +25,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The demonstration: writes records to three node processes, kills a node that leads partitions with {@code kill -9},
- * and compares the records that are read with those that were acknowledged.
+ * Implements {@code raftlog demo}. Writes records to three node processes, kills a partition leader with {@code kill
+ * -9}, and compares the records that it reads back with those that were acknowledged.
  *
- * <p>Confined to one thread; uses one more for writing.
+ * <p>Confined to one thread. The records are sent from a background thread.
  */
 public final class Demo {
     private static final int PARTITIONS = 6;
@@ -50,12 +50,12 @@ public final class Demo {
         this.progress = progress;
     }
 
-    /** A demo with generated records; {@code progress} is called for each step. */
+    /** Creates a demo with generated records. {@code progress} is called for each step. */
     public static Demo generated(long records, int keys, Consumer<String> progress) {
         return new Demo(new GeneratedRecords(records, keys, 42), records / 2, "demo", progress);
     }
 
-    /** A demo with the lines of a file. Reads the file once to count them. */
+    /** Creates a demo that sends the lines of a file. Reads the file once to count them. */
     public static Demo ofFile(Path file, String keyField, Consumer<String> progress)
             throws IOException, InterruptedException {
         FileRecords source = new FileRecords(file, new JsonField(keyField));
@@ -144,7 +144,7 @@ public final class Demo {
                 writing.get(1, TimeUnit.MILLISECONDS);
                 return;
             } catch (TimeoutException e) {
-                // Still writing; the loop checks the count again.
+                // The writer is still running. Check the count again.
             }
         }
     }

@@ -27,14 +27,17 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the history of a topic's sends and reads in memory for the checker, at a few hundred bytes per record. Each
- * record has a header with its id and a checksum. If its key or value has changed, the history marks it as unreadable.
+ * Records the history of a topic's sends and reads in memory, at a few hundred bytes per record. Each record carries a
+ * header with its id and a checksum. A record whose checksum does not match is recorded as unreadable.
  *
  * <p>Thread-safe.
  */
 final class DemoHistory {
     private static final String HEADER = "demo-id";
-    /** The reader's process number in the history. It cannot collide with those of the sends, which are record ids. */
+    /**
+     * The reader's process number in the history. Each send uses its record id as process number, so this value cannot
+     * collide.
+     */
     private static final long READER = Long.MAX_VALUE;
 
     private static final Details PRODUCER = Details.of("pid", 0L);
@@ -49,7 +52,7 @@ final class DemoHistory {
         this.partitions = partitions;
     }
 
-    /** Must be called before the record is sent, in the order of sending. */
+    /** Records the start of a send. Must be called before the record is sent, and in send order. */
     void sending(DemoRecord record) {
         EventPayload request = EventPayload.of(new MicroOp.Send(partition(record), Value.of(record.id())));
         add(record.id(), EventType.INVOKE, "send", request, PRODUCER.with("prog", record.id()));

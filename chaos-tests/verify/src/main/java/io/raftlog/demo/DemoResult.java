@@ -5,8 +5,8 @@ import java.util.List;
 /**
  * The result of the demo.
  *
- * @param failed records that failed; they may have been written
- * @param deduplicated records that the first attempt wrote, but only a retry got acknowledged
+ * @param failed the number of failed sends, whose records may still have been written
+ * @param deduplicated the number of records whose retry the broker recognized as a duplicate
  * @param pauseMs the longest time without any acknowledgement after the kill
  * @param worstPartitionPauseMs the longest time that a single partition had no acknowledgement after the kill
  * @param pauseBeforeKillMs like {@code pauseMs}, but before the kill, for comparison

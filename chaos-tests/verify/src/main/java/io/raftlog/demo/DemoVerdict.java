@@ -11,10 +11,10 @@ import java.util.List;
  *
  * @param passed whether every acknowledged record was read once, in order and unchanged, and no unexpected record was
  *     read
- * @param lost acknowledged, but not read
- * @param duplicated read more than once
- * @param outOfOrder read after a record of the same partition that was sent later
- * @param altered read with another key or value than sent, or never sent to this partition
+ * @param lost the number of records that were acknowledged but not read
+ * @param duplicated the number of records that were read more than once
+ * @param outOfOrder the number of records that were read after a later record of the same partition
+ * @param altered the number of records that were corrupted, or never sent to their partition
  * @param examples the first few problems
  */
 public record DemoVerdict(

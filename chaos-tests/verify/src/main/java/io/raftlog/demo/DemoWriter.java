@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #run} is confined to one thread; the counts may be read from any.
  */
 final class DemoWriter {
-    /** The limit is low, so that the writer pauses when the cluster does, instead of filling a buffer. */
+    /**
+     * The limit on records in flight. It is low, so that the writer blocks during an outage instead of filling a
+     * buffer.
+     */
     private static final int MAX_IN_FLIGHT = 5_000;
 
     private static final int MAX_FAILURES = 10_000;
@@ -38,7 +41,7 @@ final class DemoWriter {
         this.history = new DemoHistory(topic, partitions);
     }
 
-    /** Returns once every record is acknowledged or failed. */
+    /** Sends all records, and blocks until each has been acknowledged or has failed. */
     void run(RaftlogClient client) throws IOException, InterruptedException {
         try (Producer<byte[], byte[]> producer =
                 client.producer(Serdes.bytes(), Serdes.bytes()).build()) {
@@ -80,7 +83,7 @@ final class DemoWriter {
         return acknowledged.get();
     }
 
-    /** The number of records that the first attempt wrote, but only a retry got acknowledged. */
+    /** Returns the number of records whose retry the broker recognized as a duplicate. */
     long duplicates() {
         return duplicates.get();
     }

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The lines of a file with JSON objects, keyed by one of their fields. Gzip is decompressed.
+ * Supplies the lines of a JSON Lines file as records, keyed by one of their fields. The file may be gzipped.
  *
  * <p>Immutable.
  */

@@ -2,7 +2,10 @@ package io.raftlog.demo;
 
 import java.io.IOException;
 
-/** Records that can be read repeatedly, always the same ones in the same order, without keeping them in memory. */
+/**
+ * A repeatable stream of records. Each reader returns the same records in the same order, without holding them in
+ * memory.
+ */
 interface RecordSource {
     /** Passes all records to the sink, in order. */
     void forEach(Sink sink) throws IOException, InterruptedException;

@@ -6,7 +6,7 @@ import java.nio.channels.FileChannel;
 import java.util.zip.CRC32C;
 
 /**
- * A segment file, parsed without the node's code to find the bytes that checksums cover.
+ * The bytes of a segment file. It is parsed independently of the node's code, to find the bytes that checksums cover.
  *
  * <p>Confined to one thread.
  */
@@ -19,7 +19,7 @@ record BatchFile(ByteBuffer bytes) {
     static BatchFile read(FileChannel channel) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate((int) channel.size());
         while (bytes.hasRemaining() && channel.read(bytes, bytes.position()) >= 0) {
-            // Reads up to the current end of the file.
+            // Keep reading until the buffer is full or the file ends.
         }
         return new BatchFile(bytes.flip());
     }

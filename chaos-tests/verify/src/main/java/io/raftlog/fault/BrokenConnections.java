@@ -1,6 +1,6 @@
 package io.raftlog.fault;
 
-/** Breaks all connections between a node and the others once. They can reconnect, so there is nothing to heal. */
+/** Resets all connections between a node and the other nodes once. The nodes reconnect, so there is nothing to heal. */
 public record BrokenConnections(int node) implements NodeFault {
     @Override
     public FaultKind kind() {

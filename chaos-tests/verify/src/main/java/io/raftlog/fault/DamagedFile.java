@@ -14,11 +14,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills a node and damages one of its files, a partition's log or its Raft log; healing starts the node. The other
- * replicas are intact: the node must find the damage, and rebuild the replica from them. It may find a flipped bit only
- * after it has begun to serve, so healing waits until the damage is gone.
+ * Kills a node and corrupts one of its segment files or Raft log files. Healing restarts the node, which must detect
+ * the damage and rebuild the replica from the other nodes. A flipped bit may be detected only after the node has
+ * started serving, so healing waits until the file has been repaired.
  *
- * @param seed selects the file and the position in it
+ * @param seed the seed that selects the file and the position in it
  */
 public record DamagedFile(int node, Damage damage, long seed) implements NodeFault {
     /** The kind of damage. */
@@ -34,8 +34,8 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
     }
 
     /**
-     * Only this leading fraction of a file is damaged. The node may not know that the rest was synced, and would take
-     * damage there for a torn write.
+     * Damage is limited to this leading fraction of a file. The node may not know that the tail was synced, and would
+     * treat damage there as a torn write.
      */
     private static final double DAMAGEABLE_FRACTION = 0.7;
 
@@ -80,7 +80,7 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
         }
     }
 
-    /** The log and Raft log files of partitions that are large enough for the damage to matter. */
+    /** Returns the partitions' segment files and Raft log files that are large enough to be damaged. */
     private static List<Path> files(Path data) throws IOException {
         List<String> partitions;
         try (Stream<Path> directories = Files.list(data.resolve("partitions"))) {

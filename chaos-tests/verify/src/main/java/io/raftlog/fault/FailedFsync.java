@@ -1,6 +1,6 @@
 package io.raftlog.fault;
 
-/** One fsync of a node fails; the node must stop itself. Healing starts it. */
+/** Makes one fsync of a node fail, after which the node must halt. Healing restarts the node. */
 public record FailedFsync(int node) implements NodeFault {
     @Override
     public FaultKind kind() {

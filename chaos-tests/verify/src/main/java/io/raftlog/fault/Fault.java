@@ -3,15 +3,15 @@ package io.raftlog.fault;
 import java.util.Set;
 
 /**
- * A fault that can be injected into a cluster and healed. It names its nodes, so that a caller that injects several can
- * spare a majority.
+ * A fault that can be injected into a cluster and healed. A fault reports the nodes that it affects, so that the caller
+ * can keep a majority healthy.
  *
- * <p>Immutable: {@link #heal} inspects the cluster to find out what it must undo.
+ * <p>Immutable. {@link #heal} inspects the cluster to determine what to undo.
  */
 public interface Fault {
     FaultKind kind();
 
-    /** The nodes that may be unavailable during the fault, including nodes that it affects one after the other. */
+    /** Returns all nodes that may be unavailable at some time during the fault. */
     Set<Integer> nodes();
 
     /** How many nodes the fault affects at the same time. */
@@ -19,7 +19,10 @@ public interface Fault {
         return nodes().size();
     }
 
-    /** Whether the fault lasts until it is healed; if not, it is over when {@link #inject} returns. */
+    /**
+     * Returns whether the fault persists until {@link #heal} is called. Otherwise it is over when {@link #inject}
+     * returns.
+     */
     default boolean lasts() {
         return true;
     }

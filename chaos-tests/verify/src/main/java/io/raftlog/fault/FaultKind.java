@@ -14,13 +14,13 @@ import java.util.stream.Collectors;
  * <p>Immutable.
  */
 public enum FaultKind {
-    /** {@code kill -9} of a node, then a start. */
+    /** Kills a node with {@code kill -9}, and restarts it later. */
     KILL("kill"),
     /** Suspends a process for a while: {@code kill -STOP}, then {@code kill -CONT}. */
     PAUSE("pause"),
-    /** A graceful stop and start. */
+    /** Restarts a node gracefully. */
     RESTART("restart"),
-    /** A graceful stop and start of one node after the other. */
+    /** Restarts all nodes gracefully, one at a time. */
     ROLLING("rolling"),
     /** A network partition between a node and the others. */
     CUT("cut"),
@@ -34,13 +34,13 @@ public enum FaultKind {
     RESET("reset"),
     /** Closes connections in one direction and leaves them open in the other. */
     HALF_CLOSE("half-close"),
-    /** Disconnects a node from the network, for clients, too. */
+    /** Disconnects a node from the network, including its clients. */
     UNPLUG("unplug", Requirement.CABLES),
     /** Flips a bit in a log file while the node is down. */
     BIT_ROT("bit-rot"),
     /** Truncates a log file while the node is down. */
     TRUNCATE("truncate"),
-    /** Deletes everything that a node has stored. */
+    /** Deletes a node's data directory. */
     WIPE("wipe"),
     /** Makes an fsync fail. */
     FSYNC("fsync", Requirement.TRACING),
@@ -55,7 +55,7 @@ public enum FaultKind {
     /** Moves a replica from one node to another. */
     MOVE("move", Requirement.SPARE_NODE);
 
-    /** What a fault needs of the machine or the cluster. */
+    /** What a fault requires from the host or the cluster. */
     public enum Requirement {
         NOTHING,
         TRACING,
@@ -92,7 +92,7 @@ public enum FaultKind {
     }
 
     /**
-     * Why this machine or user cannot inject this kind of fault into any cluster; empty if it can. The first call may
+     * Returns the reason why this kind of fault cannot be injected on this host, or empty if it can. The first call may
      * run a probe.
      */
     public Optional<String> unavailable() {

@@ -3,8 +3,8 @@ package io.raftlog.fault;
 import io.raftlog.fault.disk.LoopDisk;
 
 /**
- * Fills a node's disk with other data. With little space left, the node refuses records and hands over its leaderships;
- * with none, it stops itself. Healing frees the space and starts the node.
+ * Fills a node's disk with a filler file. With little space left, the node rejects writes and transfers its
+ * leaderships. With no space left, it halts. Healing frees the space and restarts the node.
  */
 public record FullDisk(int node, long freeBytes) implements NodeFault {
     @Override

@@ -3,8 +3,8 @@ package io.raftlog.fault;
 import io.raftlog.tools.proxy.Direction;
 
 /**
- * Closes all open connections of a node in one direction: the others read an end of stream, and the node still
- * receives. There is nothing to heal, because the others open new connections.
+ * Half-closes all connections of a node: its peers read an end of stream, but the node can still receive. There is
+ * nothing to heal, because the peers reconnect.
  */
 public record HalfClosedConnections(int node) implements NodeFault {
     @Override

@@ -1,6 +1,6 @@
 package io.raftlog.fault;
 
-/** {@code kill -9} of a node; healing starts it. */
+/** Kills a node with {@code kill -9}. Healing restarts the node. */
 public record Kill(int node) implements NodeFault {
     @Override
     public FaultKind kind() {

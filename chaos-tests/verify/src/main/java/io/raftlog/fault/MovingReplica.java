@@ -23,12 +23,12 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a replica away from a node, or to it. This is not a fault by itself, but lets another fault hit a partition
- * whose members are changing. Needs more nodes than a partition has replicas. Healing waits for the end of the move, or
- * cancels it.
+ * Moves a replica to or from a node. A move is not a failure, but it lets a second fault hit a partition during a
+ * membership change. Requires more nodes than the replication factor. Healing waits for the move to finish, or cancels
+ * it.
  *
  * @param cancelled whether healing cancels the move if it is not finished
- * @param seed selects the partition and the other node
+ * @param seed the seed that selects the partition and the other node
  */
 public record MovingReplica(int node, boolean cancelled, long seed) implements NodeFault {
     private static final int REQUEST_TIMEOUT_SECONDS = 30;
@@ -46,7 +46,7 @@ public record MovingReplica(int node, boolean cancelled, long seed) implements N
                 move(testbed, random);
                 return;
             } catch (IllegalStateException e) {
-                // Clients may delete the topic after it was chosen.
+                // Retry with another topic if a workload has deleted the chosen one in the meantime.
                 if (!(e.getCause() instanceof ExecutionException failure
                         && failure.getCause() instanceof RefusedException refusal
                         && refusal.code() == ErrorCode.UNKNOWN_TOPIC)) {
@@ -114,7 +114,7 @@ public record MovingReplica(int node, boolean cancelled, long seed) implements N
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IllegalStateException("the cluster does not move a replica: " + e, e);
+            throw new IllegalStateException("the request to move a replica failed: " + e, e);
         }
     }
 

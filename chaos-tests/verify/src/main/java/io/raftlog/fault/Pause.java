@@ -2,7 +2,7 @@ package io.raftlog.fault;
 
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
 
-/** Suspends a process. Its connections stay open, and it continues later as if no time had passed. */
+/** Suspends a node's process with {@code SIGSTOP}. Its connections stay open. Healing resumes the process. */
 public record Pause(int node) implements NodeFault {
     @Override
     public FaultKind kind() {

@@ -13,7 +13,7 @@ public record PowerCut(int node) implements NodeFault {
 
     @Override
     public void inject(Testbed testbed) {
-        // Suspend the process first, because it must not respond after its disk is gone.
+        // Suspend the process first, so that it cannot respond to requests after its disk has lost power.
         if (testbed.node(node).state() == NodeState.RUNNING) {
             testbed.cluster().pause(node);
         }

@@ -1,9 +1,8 @@
 package io.raftlog.fault;
 
 /**
- * Disconnects a node from the network: all packets are lost, also those of clients, and new connections hang. Unlike
- * with a {@link NetworkPartition}, connections do not even break: TCP continues with them afterwards unless one side
- * has given up.
+ * Disconnects a node from the network. All its packets are dropped, including those of clients, and new connections
+ * hang. Unlike with a {@link NetworkPartition}, existing TCP connections survive the fault unless one side times out.
  */
 public record PulledCable(int node) implements NodeFault {
     @Override

@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A graceful stop and start of one node after the other, as in an upgrade. Each restart begins when the previous node
- * serves again. In an upgrade test, each node restarts with the other version.
+ * Restarts all nodes gracefully, one at a time. Each restart begins once the previous node is serving again. In an
+ * upgrade test, each restart also switches the node's version.
  */
 public record RollingRestart(List<Integer> order) implements Fault {
     public RollingRestart {

@@ -23,7 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * A local cluster whose network, disks and clocks can be broken.
+ * A local cluster with the means to inject network, disk and clock faults.
  *
  * <p>Thread-safe if concurrent faults affect different nodes.
  */
@@ -50,22 +50,26 @@ public final class Testbed implements AutoCloseable {
     }
 
     /**
-     * Creates a testbed with a proxied network, which the nodes use from their next start on. Closing the testbed
-     * breaks their connections, so a cluster that is used afterwards must be reconfigured and restarted.
+     * Creates a testbed that routes the traffic between nodes through proxies, starting with the nodes' next start.
+     * Closing the testbed closes the proxies, so the cluster must be reconfigured and restarted before it is used
+     * again.
      */
     public static Testbed of(LocalCluster cluster, long seed) {
         return of(cluster, seed, NodeDisks.NONE, NodeCables.NONE);
     }
 
-    /** Like {@link #of}, for nodes in the network namespaces of these cables. The testbed closes the cables. */
+    /**
+     * Like {@link #of}, but for nodes that run in the network namespaces of {@code cables}. The testbed takes ownership
+     * of the cables.
+     */
     public static Testbed withCables(LocalCluster cluster, long seed, NodeCables cables) {
         return of(cluster, seed, NodeDisks.NONE, cables);
     }
 
     /**
-     * Like {@link #withCables}, with a disk of its own for each node. The nodes must never have been started.
+     * Like {@link #withCables}, but also gives each node its own loop device. The nodes must not have been started yet.
      *
-     * @param images a new directory for the contents of the disks
+     * @param images a new directory for the disk images
      */
     public static Testbed withDisks(LocalCluster cluster, long seed, Path images, NodeCables cables) {
         Map<Integer, Path> data = cluster.nodes().stream().collect(Collectors.toMap(NodeReport::id, NodeReport::data));
@@ -102,7 +106,7 @@ public final class Testbed implements AutoCloseable {
         return others;
     }
 
-    /** The links between a node and the others, both ways. */
+    /** Returns the links between a node and all other nodes, in both directions. */
     public Set<Direction> linksOf(int node) {
         return Direction.around(node, othersThan(node));
     }
@@ -117,7 +121,7 @@ public final class Testbed implements AutoCloseable {
         }
     }
 
-    /** Starts the node if it does not run, and waits until it serves. */
+    /** Starts the node if it is stopped, and waits until it is ready. */
     void startIfStopped(int node) {
         if (node(node).state() == NodeState.STOPPED) {
             cluster.startNode(node, START_TIMEOUT, ready -> {});
@@ -125,8 +129,9 @@ public final class Testbed implements AutoCloseable {
     }
 
     /**
-     * Starts a node after its disk was repaired. Waits briefly first, because the node may be about to halt. Clears the
-     * node's halt notes, as an operator would, because repeated disk failures would keep the node down.
+     * Restarts a node after its disk was repaired. Waits briefly first, because the node may be about to halt. Also
+     * clears the node's halt notes, as an operator would, because the crash loop guard would otherwise refuse the start
+     * after repeated disk faults.
      */
     void startAfterDiskRepair(int node) {
         awaitStop(node);
@@ -159,7 +164,7 @@ public final class Testbed implements AutoCloseable {
         return cables;
     }
 
-    /** Gives the nodes adjustable clocks, from their next start on. */
+    /** Gives each node an adjustable clock, which takes effect at its next start. */
     public void installClocks() {
         clocks = NodeClocks.install(cluster.nodes().stream()
                 .collect(Collectors.toMap(NodeReport::id, node -> cluster.preloadOf(node.id()))));
@@ -186,7 +191,7 @@ public final class Testbed implements AutoCloseable {
         otherVersion = Optional.of(distribution);
     }
 
-    /** Restarts a node, in the other version if there is one. */
+    /** Restarts a node. If {@link #setOtherVersion} was called, also switches the node between the two versions. */
     void restartInOtherVersion(int node) {
         otherVersion.ifPresent(
                 other -> cluster.run(node, cluster.runsThisVersion(node) ? otherVersion : Optional.empty()));
@@ -224,7 +229,7 @@ public final class Testbed implements AutoCloseable {
         disks.delete();
     }
 
-    /** Removes the nodes' own disks and networks. If there are any, stops the nodes first. */
+    /** Removes the loop devices and network namespaces, if there are any, after stopping the nodes that use them. */
     @Override
     public void close() {
         closeAfter(() -> {
@@ -235,8 +240,8 @@ public final class Testbed implements AutoCloseable {
     }
 
     /**
-     * Runs {@code ending}, then closes the network, cables and disks even if a step has failed: mounts and namespaces
-     * would outlive this process.
+     * Runs {@code ending}, and then closes the network, cables and disks. They are closed even after a failure, because
+     * mounts and namespaces would outlive this process.
      */
     private void closeAfter(Runnable ending) {
         try (network;

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** Kills a node and deletes everything that it has stored, as when its disk is replaced; healing starts the node. */
+/** Kills a node and deletes all its data, to simulate a replaced disk. Healing restarts the node. */
 public record WipedNode(int node) implements NodeFault {
     @Override
     public FaultKind kind() {

@@ -45,14 +45,14 @@ final class AckRate {
         put(nanos, new Second(now.acknowledged(), now.unknown() + 1));
     }
 
-    /** Notes that a valid send ended without an acknowledgement, which extends the current gap. */
+    /** Records that a valid send failed. The current gap extends at least to this time. */
     synchronized void unacknowledged(long nanos) {
         if (started) {
             maxGapNanos = Math.max(maxGapNanos, nanos - lastNanos);
         }
     }
 
-    /** The longest time from an acknowledgement to the next one, or to a later send that ended unacknowledged. */
+    /** Returns the longest time from an acknowledgement to the next acknowledgement, or to a later failed send. */
     synchronized Duration longestGap() {
         return Duration.ofNanos(maxGapNanos);
     }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Counts what one workload has done, and reports counts that are too low: the checker finds nothing in an idle
- * workload.
+ * Counts the operations of one workload, and reports counts that are too low. This guards against a workload that
+ * passes the checker only because it did nothing.
  *
  * <p>Thread-safe.
  */
@@ -16,20 +16,20 @@ public final class Activity {
     /** The default period is several times as long as a fault and the recovery from it. */
     private static final Duration DEFAULT_PERIOD = Duration.ofMinutes(3);
 
-    /** Requires one occurrence per period, and at least {@code minimum} in any run. */
+    /** The minimum for a counter: one per {@code period} of the run, and at least {@code minimum}. */
     private record Requirement(Duration period, long minimum) {}
 
     private final Map<String, Long> counts = new LinkedHashMap<>();
     private final Map<String, Requirement> requirements = new LinkedHashMap<>();
 
-    /** Requires the counter to reach one per default period, and at least one in any run. */
+    /** Requires at least one count per {@link #DEFAULT_PERIOD}, and at least one even in a shorter run. */
     public synchronized Activity require(String counter) {
         requirements.put(counter, new Requirement(DEFAULT_PERIOD, 1));
         add(counter, 0);
         return this;
     }
 
-    /** Requires the counter to reach one per full period. A run shorter than the period has no minimum. */
+    /** Requires at least one count per full period. A run that is shorter than the period has no minimum. */
     public synchronized Activity requireEvery(Duration period, String counter) {
         requirements.put(counter, new Requirement(period, 0));
         add(counter, 0);

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of a record: its value, a copy of its key, padding, and a checksum of everything. A reader can detect any
- * change, truncation, or exchange with another record.
+ * A self-validating record value. It contains a unique number, a copy of the record's key, padding and a checksum, so
+ * that a reader can detect corruption, truncation, or a value under the wrong key.
  *
  * <pre>
  * crc32c 4 | length 4 | value 8 | key length 2 | key | padding, generated from the value
@@ -16,7 +16,7 @@ import java.util.zip.CRC32C;
  *
  * <p>Immutable.
  *
- * @param value unique in a run: {@code lane << 40 | counter}
+ * @param value a number that is unique within a run, built as {@code lane << 40 | counter}
  */
 public record CheckedValue(long value, String key, int padding) {
     private static final int CRC_BYTES = 4;
@@ -29,7 +29,7 @@ public record CheckedValue(long value, String key, int padding) {
         }
     }
 
-    /** A value that is unique among all lanes. */
+    /** Combines a producer's lane number and its counter into a value that is unique within the run. */
     public static long value(int lane, long counter) {
         if (counter < 0 || counter >= 1L << LANE_SHIFT) {
             throw new IllegalArgumentException("counter " + counter + " does not fit");
@@ -61,7 +61,7 @@ public record CheckedValue(long value, String key, int padding) {
         return bytes;
     }
 
-    /** Decodes a record's bytes; empty unless they are exactly what {@link #encode} returned. */
+    /** Decodes a record value. Returns empty if the bytes are not valid output of {@link #encode}. */
     static Optional<CheckedValue> decode(byte[] bytes) {
         if (bytes.length < FIXED_BYTES) {
             return Optional.empty();

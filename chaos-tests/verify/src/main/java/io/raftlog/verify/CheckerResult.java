@@ -27,18 +27,18 @@ import java.util.stream.Collectors;
  *
  * @param verdict {@code valid}, {@code invalid} or {@code unknown}
  * @param anomalies the number of each anomaly, root causes first
- * @param examples the first few cases of each anomaly, and what the checker could not decide, as text
+ * @param examples descriptions of the first few cases of each anomaly, and of the checks that were undecided
  */
 record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> examples) {
     /**
-     * The longest allowed gap between acknowledgements while a majority is healthy: two elections after Raft's election
-     * timeout, plus a margin. Failover elections are normally much faster.
+     * The longest allowed gap between acknowledgements while a majority is healthy. It allows for two elections that
+     * each wait for Raft's election timeout, plus a margin. Failover elections are normally much faster.
      */
     private static final Duration MAX_GAP = Duration.ofSeconds(15);
 
     private static final int MAX_EXAMPLES = 3;
 
-    /** Errors that clients must never get, however bad the network is. */
+    /** Errors that are anomalies, because no injected fault may cause a client to get them. */
     private static final Set<ErrorCode> FORBIDDEN_ERRORS = Set.of(
             ErrorCode.INTERNAL,
             ErrorCode.INVALID_REQUEST,
@@ -71,7 +71,7 @@ record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> e
     }
 
     /**
-     * The checker's settings for a run, a JSON object.
+     * Returns the checker's settings for a run, as a JSON object.
      *
      * @param group the consumer group whose deliveries are checked
      */

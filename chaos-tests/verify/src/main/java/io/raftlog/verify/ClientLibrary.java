@@ -10,14 +10,14 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * What a run needs of a client library. Every implementation reports failures as
+ * Abstracts the client library that the workloads use: raftlog's or Kafka's. Every implementation reports failures as
  * {@link io.raftlog.client.error.RaftlogException}, because the history records the error code and whether the
- * operation may have had an effect.
+ * operation may have taken effect.
  *
  * <p>Thread-safe. Each producer and consumer has its own connections, and is confined to one thread.
  */
 public interface ClientLibrary extends Processor {
-    /** How long a sender waits for more records of a batch. */
+    /** The linger time of all producers. */
     Duration LINGER = Duration.ofMillis(2);
 
     /**
@@ -26,15 +26,15 @@ public interface ClientLibrary extends Processor {
      */
     RecordSender sender(Duration deliveryTimeout, Duration maxBlock);
 
-    /** A consumer with manually assigned partitions. */
+    /** Creates a consumer that uses manual partition assignment. */
     RecordReader reader();
 
-    /** A member of a consumer group, from its first poll on. It does not commit automatically. */
+    /** Creates a consumer that joins the group with its first poll. Auto-commit is disabled. */
     RecordReader member(String group, String topic, RebalanceListener listener);
 
     /**
-     * A factory of transactional producers by transactional id; a new producer fences the earlier ones. Empty if the
-     * library has transactions only for group members.
+     * Returns a function that creates a transactional producer for a transactional id, fencing earlier producers with
+     * that id. Returns empty if the library supports transactions only for group members.
      */
     Optional<Function<String, TransactionalSender>> transactionalSenders();
 
@@ -55,6 +55,6 @@ public interface ClientLibrary extends Processor {
     /** Deletes the topics and groups of a run. */
     void delete(WorkloadPlan workload) throws IOException;
 
-    /** The committed offsets of a run's group. */
+    /** Returns the committed offsets of the workload's consumer group. */
     Map<TopicPartition, Long> committed(WorkloadPlan workload) throws IOException;
 }

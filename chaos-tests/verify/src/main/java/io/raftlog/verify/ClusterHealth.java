@@ -8,7 +8,7 @@ public interface ClusterHealth extends AutoCloseable {
     Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     /**
-     * What has not recovered yet; empty if everything has.
+     * Returns a description of each problem, or an empty list if the cluster has recovered.
      *
      * @param idle whether all writes have stopped; if so, followers must have caught up completely, not just nearly
      */

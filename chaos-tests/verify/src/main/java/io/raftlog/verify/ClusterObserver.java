@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Observes the state of the cluster as a client.
+ * Queries the health and the leaders of a cluster through raftlog's admin API.
  *
  * <p>Confined to one thread.
  */
@@ -60,7 +60,7 @@ final class ClusterObserver implements ClusterHealth {
     public List<String> problems(boolean idle) throws InterruptedException {
         Optional<ClusterDescription> cluster = await(client.admin().describeCluster());
         if (cluster.isEmpty()) {
-            return List.of("the nodes do not report their status");
+            return List.of("the request for the cluster's status failed");
         }
         List<String> problems = new ArrayList<>();
         List<ReplicaStatus> replicas = new ArrayList<>();
@@ -85,7 +85,7 @@ final class ClusterObserver implements ClusterHealth {
                 .map(placement -> placement.moves().stream()
                         .map(move -> "a replica of " + move.partition() + " is moving: " + move.phase())
                         .toList())
-                .orElse(List.of("the cluster does not report its replica moves")));
+                .orElse(List.of("the request for the replica moves failed")));
 
         await(client.admin().listTopics()).orElse(List.of()).stream()
                 .filter(found -> workload.topics().stream().anyMatch(plan -> plan.isOwnName(found.name())))
@@ -97,7 +97,7 @@ final class ClusterObserver implements ClusterHealth {
         return problems;
     }
 
-    /** The partitions that exist, by the name of their directory; empty if the cluster does not respond. */
+    /** Returns the cleanup mode of each partition, keyed by its directory name. Returns empty if the request fails. */
     Optional<Map<String, ReplicaComparison.Cleanup>> partitions() throws InterruptedException {
         return await(client.admin().listTopics()).map(topics -> {
             Map<String, ReplicaComparison.Cleanup> partitions = new HashMap<>();
@@ -127,7 +127,7 @@ final class ClusterObserver implements ClusterHealth {
                         .filter(transaction -> workload.isOwn(transaction.id()))
                         .map(transaction -> "transaction " + transaction.id() + " is " + transaction.state())
                         .toList())
-                .orElse(List.of("the cluster does not list its transactions"));
+                .orElse(List.of("the request for the list of transactions failed"));
     }
 
     private void problemsOf(
@@ -154,7 +154,7 @@ final class ClusterObserver implements ClusterHealth {
                 && replicas.stream()
                         .anyMatch(each -> each.logEndOffset() != leader.get().highWatermark()
                                 || each.highWatermark() != leader.get().highWatermark())) {
-            problems.add(name + " has replicas with different ends");
+            problems.add(name + " has replicas with different end offsets");
         }
     }
 

@@ -11,8 +11,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /**
- * A consumer that reads all partitions, some from their beginning. After a while it is replaced by another one with new
- * positions.
+ * Runs a series of short-lived consumers that read all partitions. The first starts at offset 0, and each later one at
+ * random positions near the end.
  *
  * <p>Confined to its thread.
  */
@@ -72,7 +72,7 @@ final class ConsumerWorkload implements WorkloadClient {
         return positions;
     }
 
-    /** Polls once. Returns false if the outcome is unknown, which ends this process of the history. */
+    /** Polls once. Returns false if the outcome is unknown, in which case the process number must not be used again. */
     private boolean poll(RecordReader reader, long process) {
         journal.recorder().invoke(process, "poll", Journal.polling(), Details.NONE);
         try {

@@ -14,9 +14,9 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Runs short-lived members of a group that copies the topic in transactions. Each record is copied to some of the
- * output partitions, with values that identify the attempt, so the output shows which attempts were committed. The
- * client library does not report commits, so the history records the outcome of every attempt as unknown.
+ * Runs short-lived group members that copy the topic in transactions. Each record is copied to a random set of output
+ * partitions. The copies have values that are unique per attempt, so the output shows which attempts were committed.
+ * The client library does not report commits, so every attempt is recorded with an unknown outcome.
  *
  * <p>The copy function is called by several threads.
  */

@@ -36,7 +36,8 @@ final class EndOffsetWorkload implements WorkloadClient {
         try (RecordReader reader = clients.reader()) {
             long process = journal.newProcess();
             for (int i = 0; !stop.await(QUERY_INTERVAL); i++) {
-                // Query one partition per operation, because the results for two would be from different moments.
+                // Query one partition per operation, because the end offsets of several partitions are not read
+                // atomically.
                 var partitions = List.of(new TopicPartition(plan.topic(), i % plan.partitions()));
                 if (!journal.call(
                         process,

@@ -30,19 +30,19 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/** Creates the fault for a planned kind and a node. The seed decides everything else. */
+/** Creates a {@link Fault} of a given kind for a node. All other parameters are derived from a seed. */
 final class FaultFactory {
     private static final int MAX_DELAY_MS = 300;
     private static final int MAX_FLAP_MS = 1_200;
     private static final int MAX_FSYNC_DELAY_MS = 300;
-    /** The largest clock jump is a year, which is longer than topics keep their records. */
+    /** The largest clock jump: one year, which exceeds the default retention time. */
     private static final int MAX_JUMP_SECONDS = 365 * 24 * 60 * 60;
     /** Free space that is below the limit at which a node refuses records, but enough for it to keep running. */
     private static final long LOW_SPACE_BYTES = 24 << 20;
 
     private FaultFactory() {}
 
-    /** @param nodes all nodes, for a fault that affects one after the other */
+    /** @param nodes all nodes of the cluster, which a rolling restart needs */
     static Fault of(FaultKind kind, long seed, int node, Collection<Integer> nodes) {
         var random = new Random(seed);
         return switch (kind) {
@@ -82,7 +82,7 @@ final class FaultFactory {
         return random.nextBoolean() ? Passage.HELD : Passage.DROPPED;
     }
 
-    /** A random clock jump: forward or backward, and about equally likely to be seconds, hours or months. */
+    /** Returns a random clock jump, forward or backward. Its size is log-uniform, from one second to a year. */
     private static Duration jump(Random random) {
         double seconds = Math.pow(MAX_JUMP_SECONDS, random.nextDouble());
         return Duration.ofMillis((long) (seconds * 1_000)).multipliedBy(random.nextBoolean() ? 1 : -1);

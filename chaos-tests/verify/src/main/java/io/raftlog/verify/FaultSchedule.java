@@ -33,10 +33,10 @@ public final class FaultSchedule implements Iterator<PlannedFault> {
     private final List<FaultKind> round = new ArrayList<>();
 
     public FaultSchedule(Collection<FaultKind> kinds, long seed) {
-        // Sorted, so that the caller's order does not matter.
+        // Sort the kinds, so that the schedule depends only on the seed and not on their order.
         this.kinds = List.copyOf(new TreeSet<>(kinds));
         if (this.kinds.isEmpty()) {
-            throw new IllegalArgumentException("a schedule without faults");
+            throw new IllegalArgumentException("a schedule needs at least one kind of fault");
         }
         this.random = new Random(seed);
     }
@@ -64,7 +64,7 @@ public final class FaultSchedule implements Iterator<PlannedFault> {
                 : planned;
     }
 
-    /** A second fault of one of the selected kinds; empty if none can be combined with the first. */
+    /** Returns a random second fault to overlap the planned one, or empty if no selected kind is compatible with it. */
     private Optional<Overlap> overlap(PlannedFault planned) {
         List<FaultKind> possible = kinds.stream()
                 .filter(Overlap.possibleWith(planned.kind())::contains)

@@ -1,6 +1,6 @@
 package io.raftlog.verify;
 
-/** The node to hit with a fault. It is chosen when the fault starts. */
+/** The role of the node that a fault affects. The actual node is chosen when the fault starts. */
 public enum FaultTarget {
     /** The leader of the first partition. */
     LEADER,

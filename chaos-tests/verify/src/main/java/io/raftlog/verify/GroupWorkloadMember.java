@@ -15,9 +15,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * One group member, from joining to leaving. It commits the records that it has received, and reads committed offsets.
- * Partitions are assigned and revoked during a poll, so the history has two processes for the member: one polls, and
- * the other joins, leaves and commits.
+ * One group member, from joining to leaving. It commits the records that it has received, and fetches committed
+ * offsets. The history uses two processes for the member, one for polls and one for all other operations, because
+ * rebalance callbacks run during a poll and a process can run only one operation at a time.
  *
  * <p>Confined to one thread.
  */
@@ -43,9 +43,7 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
         this.reader = clients.member(group, plan.topic(), this);
     }
 
-    /**
-     * Polls once. Like the methods below, returns false if the outcome is unknown, which ends the history's process.
-     */
+    /** Polls once. Returns false if the outcome is unknown, in which case this member must not be used again. */
     boolean poll() {
         rebalanced.clear();
         journal.recorder().invoke(pollProcess, "poll", Journal.polling(), group());
@@ -64,8 +62,8 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     }
 
     /**
-     * Commits each partition in its own request. If a request for several partitions were refused for one of them, the
-     * outcome for the others would be unclear.
+     * Commits each partition in a separate request. If a request for several partitions were rejected because of one,
+     * the outcome for the others would be unknown.
      */
     boolean commit() {
         for (TopicPartition partition : List.copyOf(uncommitted.keySet())) {
@@ -131,9 +129,9 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     }
 
     /**
-     * The history's details of a commit. Members change their generation at different times, so the commit carries
-     * {@code memberEpoch} instead of {@code gen}. The checker then compares it only with the generations in which
-     * members were assigned the same partition.
+     * Returns the event details for a commit. Members change their epochs independently, so the details use
+     * {@code memberEpoch} instead of {@code gen}. The checker then compares the commit only with assignments of the
+     * same partition.
      *
      * @param epoch the member's generation; 0 if it is unknown because the member is about to rejoin
      */

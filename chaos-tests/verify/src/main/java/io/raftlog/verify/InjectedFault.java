@@ -3,16 +3,16 @@ package io.raftlog.verify;
 import java.util.Set;
 
 /**
- * A fault that was injected, and its effect. Times are nanoseconds of the recorder's clock.
+ * The record of an injected fault. Times are values of {@link System#nanoTime()}.
  *
  * <p>Immutable.
  *
  * @param fault an exact description of the fault
  * @param nodes the affected nodes
- * @param effective whether the fault had an effect; cutting an unused link has none
- * @param healedNanos when it was healed
+ * @param effective whether the fault had an effect. For example, cutting an idle link has none
+ * @param healedNanos when the fault was healed
  * @param recoveredNanos when the cluster had recovered completely
- * @param problem why injecting or healing failed, or what had not recovered after the timeout; empty if all went well
+ * @param problem a description of a failed injection, healing or recovery; empty if there was none
  */
 public record InjectedFault(
         String kind,

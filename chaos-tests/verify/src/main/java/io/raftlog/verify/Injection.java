@@ -10,7 +10,7 @@ import io.raftlog.tools.cluster.LocalClusterException;
 import java.io.UncheckedIOException;
 
 /**
- * A fault in progress: what it does, and since when.
+ * Tracks one fault from its injection until the cluster has recovered.
  *
  * <p>Confined to one thread.
  */
@@ -56,7 +56,7 @@ final class Injection {
         healedNanos = System.nanoTime();
     }
 
-    /** @param unhealthy what has not recovered; empty if everything has */
+    /** @param unhealthy a description of the problems that remain; empty if the cluster has recovered */
     InjectedFault recovered(String unhealthy) {
         return new InjectedFault(
                 fault.kind().label(),
@@ -80,8 +80,8 @@ final class Injection {
     }
 
     /**
-     * Whether the fault had an effect. Faults of processes and files always do; faults of a link or a disk do only if
-     * it was used.
+     * Returns whether the fault had an effect. A link fault needs traffic or open connections, and an fsync fault must
+     * have stopped the node. All other faults always count.
      */
     private boolean hadEffect() {
         return switch (fault.kind()) {

@@ -4,16 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Finds out whether a run was too small to prove anything, whatever the checker says. */
+/** Detects runs that did too little to be meaningful, even if the checker found no anomaly. */
 final class InsufficientCoverage {
-    /** With fewer sends, a valid verdict may be luck. */
+    /** The minimum number of acknowledged sends for a meaningful run. */
     static final long MIN_ACKNOWLEDGED = 200;
 
     private InsufficientCoverage() {}
 
     /**
-     * @param acknowledged the sends after the ramp-up
-     * @param faults the injected faults; empty if none were wanted
+     * @param acknowledged the number of sends that were acknowledged after the ramp-up
+     * @param faults the faults that were injected
      * @param finalReadCounts the number of records in the final read of each topic
      */
     static List<String> reasons(

@@ -19,13 +19,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Records the operations of all clients. A failed operation is recorded as "did not happen" only if the client library
- * guarantees that.
+ * Records the operations of all clients in the history. An error is recorded as a definite failure only if the client
+ * library guarantees that the operation had no effect.
  *
  * <p>Thread-safe.
  */
 public final class Journal {
-    /** A tombstone has no value, so it carries its identity in this header. */
+    /** A tombstone has a null value, so its {@link CheckedValue} is stored in this header. */
     public static final String TOMBSTONE_HEADER = "tombstone";
 
     private final HistoryRecorder recorder;
@@ -57,7 +57,7 @@ public final class Journal {
 
     /**
      * Records an operation whose completion has the same details as its invocation. Returns false if the outcome is
-     * unknown: then the client must continue with a new process.
+     * unknown, in which case the client must continue with a new process.
      */
     boolean call(long process, String function, EventPayload request, Details details, Supplier<EventPayload> call) {
         recorder.invoke(process, function, request, details);
@@ -71,7 +71,8 @@ public final class Journal {
     }
 
     /**
-     * Records a failure. Returns whether the outcome is unknown: then the client must continue with a new process.
+     * Records a failed operation. Returns true if its outcome is unknown, in which case the client must continue with a
+     * new process number.
      */
     public boolean failed(long process, String function, EventPayload request, Details details, Throwable failure) {
         Throwable cause = Futures.cause(failure);
@@ -92,7 +93,7 @@ public final class Journal {
         return true;
     }
 
-    /** Whether the same operation may succeed later, so that the request itself was valid. */
+    /** Returns whether the failure is retriable, which means that the request itself was valid. */
     static boolean isRetriable(Throwable failure) {
         return Futures.cause(failure) instanceof RaftlogException known
                 && known.code().retriable();
@@ -115,7 +116,7 @@ public final class Journal {
         return EventPayload.of(new MicroOp.Poll());
     }
 
-    /** The records of a poll, by partition and in order. Values with a wrong checksum are unreadable. */
+    /** Returns the payload of a completed poll. A record with a wrong checksum is recorded as unreadable. */
     public static EventPayload polled(Iterable<ReadRecord> records) {
         return EventPayload.of(new MicroOp.Polled(reads(records)));
     }

@@ -12,9 +12,9 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /**
- * Injects the planned faults one after the other: waits for the right moment, selects the node, injects, heals, and
- * waits for complete recovery. So only one node is broken at a time, possibly by two faults. If the cluster does not
- * recover, no more faults follow, because later problems could have more than one cause.
+ * Injects the planned faults one at a time. For each, it selects a node, injects the fault, heals it, and waits until
+ * the cluster has recovered. Only one node is faulty at a time, although two faults may overlap on that node. Injection
+ * stops if the cluster does not recover, so that each problem can be attributed to one fault.
  *
  * <p>Confined to one thread.
  */
@@ -48,8 +48,8 @@ final class Nemesis {
     }
 
     /**
-     * Runs until the end of the plan, until {@code untilNanos}, or until something fails. A fault that has begun is
-     * always completed.
+     * Injects faults until the plan is exhausted, the deadline has passed, or the cluster fails to recover. A fault in
+     * progress is always completed.
      */
     void run(Iterator<PlannedFault> plan, long untilNanos) throws InterruptedException {
         boolean healthy = true;
@@ -67,7 +67,7 @@ final class Nemesis {
         }
     }
 
-    /** Returns whether the fault succeeded and the cluster has recovered. */
+    /** Injects and heals a planned fault. Returns whether both steps succeeded and the cluster has recovered. */
     private boolean perform(PlannedFault planned) throws InterruptedException {
         int node = target(planned);
         Injection first = begin("", FaultFactory.of(planned.kind(), planned.seed(), node, testbed.nodes()));
@@ -128,7 +128,10 @@ final class Nemesis {
         };
     }
 
-    /** Returns what has not recovered after the timeout; empty if everything has. */
+    /**
+     * Waits for the cluster to recover. Returns a description of the problems that remain after the timeout, or an
+     * empty string.
+     */
     private String awaitRecovery() throws InterruptedException {
         List<String> problems = observer.awaitRecovery(false, RECOVERY_TIMEOUT);
         return problems.isEmpty()

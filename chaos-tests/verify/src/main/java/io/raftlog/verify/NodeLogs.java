@@ -18,12 +18,13 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Reads the logs of stopped nodes and records lines that no fault explains: the checker reports them as anomalies.
+ * Reads the logs of stopped nodes, and adds the errors that no injected fault explains to the history. The checker then
+ * reports them as anomalies.
  *
  * <p>Confined to one thread.
  */
 final class NodeLogs {
-    /** The most log records that are recorded per node, so that a repeated message does not flood the history. */
+    /** The maximum number of log records per node in the history, so that a repeated message does not flood it. */
     static final int MAX_RECORDS = 200;
 
     private static final int MAX_LINES = 12;
@@ -45,7 +46,10 @@ final class NodeLogs {
         this.recorder = recorder;
     }
 
-    /** Records the unexplained log records. Returns a message for each node that has more than the limit. */
+    /**
+     * Adds the unexplained log records to the history. Returns a problem for each node that exceeds
+     * {@link #MAX_RECORDS}.
+     */
     List<String> record(List<NodeReport> nodes) throws IOException {
         List<String> problems = new ArrayList<>();
         for (NodeReport node : nodes) {

@@ -25,19 +25,19 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * A second fault on a node that has one already, so that still only one node is broken.
+ * A second fault that overlaps another one. Both affect the same node, so a majority stays healthy.
  *
  * <p>Immutable.
  *
  * @param after the delay since the start of the first fault
- * @param longer how long after one of the two faults the other is healed
+ * @param longer the delay between healing one of the two faults and healing the other
  * @param outlasts whether the second fault is healed last, if {@link #endsLast} allows a choice
  * @param seed the seed for all other random decisions
  */
 public record Overlap(FaultKind kind, Duration after, Duration longer, boolean outlasts, long seed) {
     /** Faults that separate a node from the majority. */
     private static final Set<FaultKind> ISOLATING = EnumSet.of(CUT, ONE_WAY, FLAP, UNPLUG);
-    /** Faults that end the node's process, or may. Healing them starts it and waits until it is ready. */
+    /** Faults that may stop the node's process. Healing them restarts the node and waits until it is ready. */
     private static final Set<FaultKind> STOPPING = EnumSet.of(KILL, BIT_ROT, TRUNCATE, WIPE, DISK_FULL, POWER);
 
     public Overlap {

@@ -9,8 +9,9 @@ import java.util.Optional;
  *
  * <p>Immutable.
  *
- * @param afterAcks how many records of the first partition must be acknowledged after the last fault
- * @param pause the delay between those acknowledgements and the fault
+ * @param afterAcks the number of acknowledgements in partition 0 to wait for, counted from the end of the previous
+ *     fault
+ * @param pause an additional delay before the fault is injected
  * @param hold how long the fault lasts; ignored for faults that end by themselves
  * @param seed the seed for all other random decisions
  * @param overlap a second fault on the same node

@@ -11,8 +11,9 @@ public interface Processor {
      * Reads a topic as a member of a group, and writes the function's output for each record exactly once. Returns when
      * {@code running} becomes false.
      *
-     * @param member unique in the group; a later member with this name replaces this one
-     * @param function called by several threads, and again for records whose output was not committed
+     * @param member a name that is unique in the group. A later member with the same name replaces this one
+     * @param function maps a record to its output. It may be called from several threads, and is called again for a
+     *     record whose output was not committed
      */
     void process(
             String group,

@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A producer with a few sends in flight, each of which is a separate process in the history. After a send with an
- * unknown outcome it waits for the others and continues with a new client.
+ * Runs one producer, called a lane, with a few sends in flight. Each concurrent send is a separate process in the
+ * history. After an unknown outcome, the lane waits for its other sends and then continues with a new producer.
  *
  * <p>Confined to its thread, except for the callbacks, which run on the producer's thread.
  */
@@ -21,7 +21,10 @@ final class ProducerWorkload implements WorkloadClient {
     private static final int MAX_IN_FLIGHT = 4;
     private static final int KEYS = 40;
     private static final int MAX_PADDING = 600;
-    /** Every second lane uses this delivery timeout. It is shorter than the faults, so some outcomes are unknown. */
+    /**
+     * The delivery timeout of the odd-numbered lanes. It is shorter than most faults, so that some sends have an
+     * unknown outcome.
+     */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(3);
 
     private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);

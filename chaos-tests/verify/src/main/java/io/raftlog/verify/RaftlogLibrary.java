@@ -33,10 +33,10 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * raftlog's own client.
+ * The {@link ClientLibrary} for raftlog's own client.
  *
- * @param transactionalSenders transactional producers from another library, if any; raftlog's client has transactions
- *     only for group members
+ * @param transactionalSenders a factory for transactional producers from another library, if any. It is needed because
+ *     raftlog's client supports transactions only for group members
  */
 public record RaftlogLibrary(ClientConfig config, Optional<Function<String, TransactionalSender>> transactionalSenders)
         implements ClientLibrary {

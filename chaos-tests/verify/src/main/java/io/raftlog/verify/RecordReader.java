@@ -6,9 +6,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/** A consumer. Confined to one thread. */
+/** The consumer operations that the workloads use. Confined to one thread. */
 public interface RecordReader extends AutoCloseable {
-    /** Reads these partitions from these offsets on. */
+    /** Assigns these partitions, and seeks to the given offsets. */
     void assign(Map<TopicPartition, Long> offsets);
 
     /** The offset of the next record to read. */
@@ -19,7 +19,7 @@ public interface RecordReader extends AutoCloseable {
 
     List<ReadRecord> poll(Duration timeout);
 
-    /** @param next offsets after the last processed records */
+    /** @param next for each partition, the offset after the last processed record */
     void commit(Map<TopicPartition, Long> next);
 
     /** The committed offsets; omits partitions that have no committed offset. */

@@ -22,15 +22,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Compares the replicas on the disks of stopped nodes byte by byte. The segments of a partition are concatenated first,
- * because replicas may roll segments at different offsets. So are the indexes of aborted transactions. Each replica
- * runs retention and compaction independently, so for partitions that use them, only the data that all replicas must
- * have is compared.
+ * Compares the replicas on the disks of stopped nodes byte by byte. Segment files and aborted transaction indexes are
+ * concatenated first, because replicas may roll segments at different offsets. Replicas run retention and compaction
+ * independently, so for partitions that use them, only the data that every replica must retain is compared.
  *
  * <p>Immutable.
  *
  * @param partitions the number of compared partitions
- * @param bytes the number of equal bytes, counted once
+ * @param bytes the total size of the compared partitions, counting one replica of each
  * @param differences a description of each difference
  */
 record ReplicaComparison(int partitions, long bytes, List<String> differences) {
@@ -38,19 +37,16 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
     private static final String LOG = ".log";
     private static final String ABORTED = ".txnindex";
 
-    /**
-     * The position at which a batch's length field ends. The field follows the base offset, and counts the bytes after
-     * itself.
-     */
+    /** The size of a batch's base offset and length field. The length field counts the bytes that follow it. */
     private static final int LENGTH_END = Long.BYTES + Integer.BYTES;
 
     /** How records may have been removed from a partition, which decides what is compared. */
     enum Cleanup {
         /** Nothing was removed, so all bytes are compared. */
         NONE,
-        /** The bytes are compared from the first offset that all replicas have. */
+        /** Records were deleted, so the comparison starts at the first offset that all replicas still have. */
         DELETION,
-        /** The end offset is compared, and the offset and value of the last record of each key that is not deleted. */
+        /** The log is compacted, so only the end offset and the latest record of each live key are compared. */
         COMPACTION
     }
 
@@ -59,9 +55,9 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
     }
 
     /**
-     * @param data the data directory of each node, by its number
+     * @param data the data directory of each node, by node id
      * @param existing the partitions to compare, by directory name; other directories belong to deleted topics and may
-     *     be half removed
+     *     be partly deleted
      */
     static ReplicaComparison of(Map<Integer, Path> data, Map<String, Cleanup> existing) throws IOException {
         long bytes = 0;
@@ -72,7 +68,7 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
                     replicas.put(node, root.resolve("partitions").resolve(partition.getKey())));
             replicas.values().removeIf(directory -> !Files.isDirectory(directory));
             if (replicas.isEmpty()) {
-                differences.add("partition " + partition.getKey() + " is on no node");
+                differences.add("partition " + partition.getKey() + " has no replica on any node");
             } else {
                 bytes += compare(partition.getKey(), replicas, partition.getValue(), differences);
             }
@@ -100,7 +96,7 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
         return length(one, LOG);
     }
 
-    /** @param from batches that begin below this offset are left out */
+    /** @param from the first offset to compare; batches that begin below it are skipped */
     private static Optional<String> difference(Path one, Path other, String kind, long from) throws IOException {
         try (InputStream a = open(one, kind);
                 InputStream b = open(other, kind)) {
@@ -141,13 +137,15 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
                         .formatted(name, one.getOrDefault(name, "absent"), other.getOrDefault(name, "absent")));
     }
 
-    /** What is compared of a compacted log: its end offset, and the last value and offset of each key, as text. */
+    /**
+     * Summarizes a compacted log for comparison: its end offset, and the latest value and offset of each key, as text.
+     */
     private static Map<String, String> lastValues(Path directory) throws IOException {
         Map<String, String> values = new TreeMap<>();
         try (InputStream log = open(directory, LOG)) {
             for (ByteBuffer start = peek(log); start.remaining() == LENGTH_END; start = peek(log)) {
                 RecordBatch batch = RecordBatch.of(nextBatch(log, start));
-                values.put("the end", String.valueOf(batch.nextOffset()));
+                values.put("the end offset", String.valueOf(batch.nextOffset()));
                 for (Record record : batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
                     String key = "key " + StandardCharsets.UTF_8.decode(Objects.requireNonNull(record.key()));
                     ByteBuffer value = record.value();

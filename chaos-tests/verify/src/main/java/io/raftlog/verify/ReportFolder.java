@@ -29,7 +29,7 @@ public final class ReportFolder {
         this.root = root;
     }
 
-    /** Why the report cannot be written there; empty if it can. */
+    /** Returns the reason why a report cannot be written to {@code root}, or empty if it can. */
     public static Optional<String> problemWith(Path root) {
         Path existing = root.toAbsolutePath().normalize();
         while (!Files.exists(existing) && existing.getParent() != null) {

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * Combines the checker's verdict on the history with the problems of the run itself.
  *
  * @param finalReadCounts the number of records in the final read of each topic
- * @param problems the problems that the run itself found, outside of the history
+ * @param problems the problems that were found outside of the history, such as replicas that differ
  */
 record RunSummary(
         VerifyPlan plan,
@@ -42,7 +42,7 @@ record RunSummary(
     }
 
     private VerifyResult result(ReportFolder report, CheckerResult checked) {
-        // If all requested faults were skipped, nothing was tested.
+        // Skipped faults count as requested, so that a run in which all were skipped is reported as vacuous.
         boolean faultsWanted = plan.faults().isPresent() || !plan.skipped().isEmpty();
         List<String> vacuous = new ArrayList<>(InsufficientCoverage.reasons(
                 counters.acknowledgedAfterRampUp(), faultsWanted, faults, finalReadCounts));

@@ -20,7 +20,7 @@ public final class StopSignal {
         return latch.getCount() == 0;
     }
 
-    /** Waits at most this long; returns whether it is time to stop. */
+    /** Waits until a stop is requested or the timeout elapses. Returns whether a stop was requested. */
     public boolean await(Duration timeout) throws InterruptedException {
         return latch.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }

@@ -9,7 +9,7 @@ import java.util.TreeSet;
  *
  * <p>Immutable.
  *
- * @param beganNanos the start, to which all other times are relative
+ * @param beganNanos the start of the run, which is the origin of the time axis
  */
 record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second> seconds) {
     private static final int LEFT = 110;

@@ -21,10 +21,10 @@ public final class TopicScan {
     private TopicScan() {}
 
     /**
-     * Reads from the beginning to the current end, which is after every acknowledged record.
+     * Reads all partitions from offset 0 to their current end offsets.
      *
-     * @param value the value of a record in the history
-     * @return by partition, as {@link #key} names it; an empty list for an empty partition
+     * @param value maps a record to its value in the history
+     * @return the records of each partition, keyed by {@link #key}. An empty partition has an empty list
      */
     public static Map<String, List<Read>> read(
             ClientLibrary clients, String topic, int partitionCount, Function<ReadRecord, Value> value)
@@ -45,8 +45,7 @@ public final class TopicScan {
                     progress = System.nanoTime();
                 }
                 if (System.nanoTime() - progress > STALL_TIMEOUT.toNanos()) {
-                    throw new IOException(
-                            "nothing could be read for " + STALL_TIMEOUT.toSeconds() + " s, before the end");
+                    throw new IOException("the scan made no progress for " + STALL_TIMEOUT.toSeconds() + " s");
                 }
             }
         }

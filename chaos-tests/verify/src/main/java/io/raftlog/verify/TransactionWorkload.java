@@ -16,9 +16,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs producers with one transactional id, one after the other. Each writes to several partitions in transactions, and
- * commits or aborts them. Each producer leaves its last transaction open, and tries to commit after the next producer
- * has fenced it. That commit must have no effect.
+ * Runs a series of producers with the same transactional id. Each writes to several partitions in transactions, which
+ * it commits or aborts. Each producer leaves its last transaction open, and tries to commit it after being fenced by
+ * the next producer. That commit must have no effect.
  *
  * <p>Confined to its thread.
  */
@@ -95,7 +95,7 @@ public final class TransactionWorkload implements WorkloadClient {
         }
     }
 
-    /** Returns whether the producer may continue. */
+    /** Runs one transaction. Returns false if the producer has failed and must be replaced. */
     private boolean write(TransactionalSender sender, long process, boolean commits) {
         List<Write> records = records();
         EventPayload request = request(records);
@@ -121,13 +121,13 @@ public final class TransactionWorkload implements WorkloadClient {
         }
     }
 
-    /** Returns whether the producer may continue. */
+    /** Aborts the transaction. Returns false if the producer has failed and must be replaced. */
     private boolean abort(TransactionalSender sender) {
         try {
             sender.abort();
             return true;
         } catch (RaftlogException e) {
-            // Kafka's producer allows no commit while an abort is pending.
+            // Skip the fenced commit later, because Kafka's producer does not allow a commit while an abort is pending.
             predecessor = null;
             sender.abandon();
             return false;
@@ -148,7 +148,7 @@ public final class TransactionWorkload implements WorkloadClient {
             sender.begin();
             send(sender, records);
         } catch (RaftlogException e) {
-            // The open transaction just has fewer records, which is fine.
+            // Ignore the failure. The transaction is never committed, so it does not matter which records it has.
         }
         neverCommitted(process, request, false);
     }

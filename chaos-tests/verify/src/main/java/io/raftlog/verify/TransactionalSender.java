@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /** A transactional producer: its records are visible once they are committed. Confined to one thread. */
 public interface TransactionalSender extends RecordSender {
-    /** Transactions that are open for longer are aborted. */
+    /** The transaction timeout. */
     Duration TIMEOUT = Duration.ofSeconds(10);
 
     void begin();
@@ -13,6 +13,6 @@ public interface TransactionalSender extends RecordSender {
 
     void abort();
 
-    /** Closes without ending the transaction, like a process that is killed. */
+    /** Closes the producer without ending its transaction, to simulate a crash. */
     void abandon();
 }

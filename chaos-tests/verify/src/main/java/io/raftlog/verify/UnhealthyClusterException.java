@@ -3,7 +3,7 @@ package io.raftlog.verify;
 import java.io.IOException;
 import java.util.List;
 
-/** The cluster is not healthy, so it cannot be verified. */
+/** Thrown if a cluster is unhealthy before the verification has started. */
 public final class UnhealthyClusterException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -23,10 +23,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * One run: clients write and read while faults are injected. Then everything is healed, restarted, read and compared,
- * and the history is checked.
+ * One run of {@code raftlog verify}. Clients write and read while faults are injected. Then the faults are healed, the
+ * nodes are restarted, the topics are read, the replicas are compared, and the history is checked.
  *
- * <p>Confined to one thread; the clients have their own.
+ * <p>Confined to one thread. Each client runs on its own thread.
  */
 public final class Verification {
     /** The timeout for a complete recovery after a fault or a start. */
@@ -34,7 +34,10 @@ public final class Verification {
 
     private final ClientLibrary clients;
 
-    /** Empty if the cluster must not be broken or restarted. In that case only the clients' history is checked. */
+    /**
+     * The testbed, or empty for an external cluster. Without a testbed, no faults are injected and only the history is
+     * checked.
+     */
     private final Optional<Testbed> testbed;
 
     private final VerifyPlan plan;
@@ -71,7 +74,7 @@ public final class Verification {
     /**
      * Verifies any cluster with the workload only; no faults are injected.
      *
-     * @throws UnhealthyClusterException if it does not become healthy within {@code timeout}
+     * @throws UnhealthyClusterException if the cluster does not become healthy within {@code timeout}
      */
     public static VerifyResult run(ClientLibrary clients, Duration timeout, VerifyPlan plan, Consumer<String> progress)
             throws IOException, InterruptedException {
@@ -119,7 +122,7 @@ public final class Verification {
                 .write(report, nodes());
     }
 
-    /** Runs the workload with the faults; returns the injected ones. */
+    /** Runs the workload while injecting the planned faults, and returns the faults that were injected. */
     private List<InjectedFault> runWorkload(Workload workload, Journal journal) throws InterruptedException {
         workload.start();
         long now = System.nanoTime();
@@ -186,7 +189,7 @@ public final class Verification {
                         when + ", after " + RECOVERY_TIMEOUT.toSeconds() + " s without writes: " + problem));
     }
 
-    /** Skips the step if the cluster has no testbed. */
+    /** Runs a step that needs the testbed. Does nothing for an external cluster. */
     private void testbedStep(String what, TestbedStep step) {
         testbed.ifPresent(own -> step(what, () -> step.run(own)));
     }
@@ -195,7 +198,7 @@ public final class Verification {
         void run(Testbed testbed) throws IOException;
     }
 
-    /** Records a failure of the step as a problem, so that the report is still written. */
+    /** Runs a step. A failure is recorded as a problem instead of being thrown, so that the report is still written. */
     private void step(String what, Step step) {
         progress.accept(what);
         try {
@@ -215,7 +218,7 @@ public final class Verification {
     private static List<String> awaitHealthy(
             ClientLibrary clients, Optional<Testbed> testbed, WorkloadPlan workload, Duration timeout)
             throws InterruptedException {
-        // raftlog's admin API reports more than Kafka's, so it is used for a local cluster with any client library.
+        // For a local cluster, always use raftlog's admin API, because it reports more than Kafka's.
         try (ClusterHealth health = testbed.isPresent()
                 ? new ClusterObserver(testbed.get().cluster().clientConfig(), workload)
                 : clients.health(workload)) {
@@ -249,7 +252,7 @@ public final class Verification {
         cluster.stop();
         if (partitions.isEmpty()) {
             return new ReplicaComparison(
-                    0, 0, List.of("no replicas were compared: the cluster does not list its topics"));
+                    0, 0, List.of("no replicas were compared: the request for the list of topics failed"));
         }
         Map<Integer, Path> data = cluster.nodes().stream().collect(Collectors.toMap(NodeReport::id, NodeReport::data));
         return ReplicaComparison.of(data, partitions.get());

@@ -15,10 +15,10 @@ import java.util.TreeMap;
  * The settings of a run.
  *
  * @param duration how long the workload runs after its ramp-up; faults may extend it
- * @param faultsWithin faults that have not begun within this time are dropped
+ * @param faultsWithin the time after which no further fault is started
  * @param faults the faults to inject, in order; empty for a run without faults
- * @param skipped requested faults that are not possible, with the reason
- * @param report a new or empty directory
+ * @param skipped the requested kinds of fault that are unavailable, with the reason for each
+ * @param report the directory for the report, which must be new or empty
  * @param command the command line that repeats the run, with the seed and all options that matter
  */
 public record VerifyPlan(
@@ -33,7 +33,7 @@ public record VerifyPlan(
     private static final Duration FAULT_START_TIMEOUT = Duration.ofMinutes(5);
 
     /**
-     * Random faults of these kinds for the whole duration; impossible ones are skipped.
+     * Creates a plan with random faults of the given kinds. Kinds that are unavailable are skipped.
      *
      * @param nodes the number of nodes
      */
@@ -63,11 +63,11 @@ public record VerifyPlan(
     private static Optional<String> impossible(FaultKind kind, int replicas, int nodes) {
         return kind.requirement() == FaultKind.Requirement.SPARE_NODE && nodes <= replicas
                 ? Optional.of(
-                        "each of the " + nodes + " nodes has a replica of everything: use --nodes " + (replicas + 1))
+                        "all " + nodes + " nodes have a replica of every partition: use --nodes " + (replicas + 1))
                 : kind.unavailable();
     }
 
-    /** A rolling upgrade, a rollback, and the upgrade again. */
+    /** Creates a plan with a rolling upgrade, a rollback, and a second upgrade. */
     public static VerifyPlan upgrade(WorkloadPlan workload, Duration duration, Path report, String command) {
         PlannedFault swap = new PlannedFault(
                 FaultKind.ROLLING,
@@ -86,7 +86,7 @@ public record VerifyPlan(
                 command);
     }
 
-    /** Exactly these faults in this order, however long they take. */
+    /** Creates a plan that injects exactly these faults in order, even if they take longer than {@code duration}. */
     public static VerifyPlan scenario(
             WorkloadPlan workload, Duration duration, List<PlannedFault> faults, Path report) {
         return new VerifyPlan(

@@ -9,9 +9,9 @@ import java.util.Map;
  * @param verdict {@code valid}, {@code invalid}, {@code unknown} (the checker could not decide) or {@code vacuous}
  * @param workloads the counters of each workload that has its own topics or its own protocol
  * @param anomalies the number of each anomaly, root causes first
- * @param problems the problems that the run itself found, outside of the history
- * @param vacuous why the run proves nothing, even without anomalies
- * @param skipped requested faults that are not possible here, with the reason
+ * @param problems the problems that were found outside of the history, such as replicas that differ
+ * @param vacuous the reasons why the run did too little to be meaningful
+ * @param skipped the requested kinds of fault that are unavailable, with the reason for each
  */
 public record VerifyResult(
         String verdict,
@@ -31,7 +31,7 @@ public record VerifyResult(
         String report) {
     /**
      * @param acknowledged the sends that were acknowledged
-     * @param deduplicated the sends that the first attempt wrote, but only a retry got acknowledged
+     * @param deduplicated the sends whose retry the broker recognized as a duplicate
      * @param succeeded the operations of any kind that succeeded
      * @param refused operations that certainly did not happen
      * @param unknown operations with an unknown outcome

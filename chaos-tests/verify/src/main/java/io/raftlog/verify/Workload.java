@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * All clients of a run, each with a thread of its own.
+ * Runs all clients of a verification, each on its own thread.
  *
  * <p>Can be started and stopped once.
  */
@@ -28,7 +28,7 @@ final class Workload implements AutoCloseable {
     private final StopSignal stop = new StopSignal();
     private final WorkloadCounters counters;
     private final double rate;
-    /** The indexes of the clients that begin a later stage of the ramp-up. */
+    /** The indexes in {@code clients} at which a new stage of the ramp-up begins. */
     private final Set<Integer> stageStarts = new HashSet<>();
 
     private final List<WorkloadClient> clients = new ArrayList<>();
@@ -86,7 +86,10 @@ final class Workload implements AutoCloseable {
         counters.endRampUp();
     }
 
-    /** Waits for one second's worth of acknowledgements. Gives up after the timeout; the checker reports the gap. */
+    /**
+     * Waits until one second's worth of sends is acknowledged. Returns silently after the timeout, because the checker
+     * reports such a gap.
+     */
     private void awaitOneSecondOfSends() throws InterruptedException {
         double target = counters.acknowledged() + rate;
         long deadline = System.nanoTime() + STAGE_TIMEOUT.toNanos();
@@ -115,7 +118,7 @@ final class Workload implements AutoCloseable {
         }
     }
 
-    /** Exceptions that the client library does not declare. */
+    /** Returns the exceptions that clients threw, other than the expected {@link RaftlogException}. */
     List<String> unexpectedFailures() {
         return List.copyOf(unexpectedFailures);
     }
@@ -135,7 +138,7 @@ final class Workload implements AutoCloseable {
         return hanging;
     }
 
-    /** Lets all clients that have stopped run their last operations, at the same time; returns what failed. */
+    /** Runs the final operations of all stopped clients in parallel, and returns the failures. */
     List<String> lastOperations() throws InterruptedException {
         Queue<String> failures = new ConcurrentLinkedQueue<>();
         List<Thread> finishing = new ArrayList<>();
@@ -159,7 +162,7 @@ final class Workload implements AutoCloseable {
         return List.copyOf(failures);
     }
 
-    /** Tells the remaining clients to stop and interrupts them, without waiting. */
+    /** Signals the remaining clients to stop and interrupts them, without waiting. */
     @Override
     public void close() {
         stop.request();

@@ -6,7 +6,7 @@ public interface WorkloadClient {
     String name();
 
     /**
-     * Connects, works and closes. Returns when the workload stops or the client needs a new connection.
+     * Connects, runs operations and disconnects. Returns when the workload stops or the client needs a new connection.
      */
     void run() throws InterruptedException;
 

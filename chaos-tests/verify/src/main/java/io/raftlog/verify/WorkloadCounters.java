@@ -45,7 +45,10 @@ final class WorkloadCounters {
         }
     }
 
-    /** Notes that a valid send ended without an acknowledgement. It is also counted as refused or unknown. */
+    /**
+     * Records that a valid send failed, which extends the current gap. The caller counts the send separately as refused
+     * or unknown.
+     */
     void unacknowledged() {
         ackRate.unacknowledged(System.nanoTime());
     }
@@ -77,7 +80,7 @@ final class WorkloadCounters {
         return sum;
     }
 
-    /** Called when all clients run, and faults may begin. */
+    /** Marks the end of the ramp-up, when all clients are running and faults may begin. */
     void endRampUp() {
         acknowledgedInRampUp = acknowledged();
     }
@@ -86,7 +89,7 @@ final class WorkloadCounters {
         return acknowledged() - acknowledgedInRampUp;
     }
 
-    /** @param finalRead the number of records in the final read, which are not counted here */
+    /** @param finalRead the number of records in the final scans, which is added to the records read */
     VerifyResult.Counts counts(long finalRead) {
         return new VerifyResult.Counts(
                 acknowledged(),

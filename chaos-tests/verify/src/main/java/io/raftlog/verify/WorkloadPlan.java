@@ -3,7 +3,7 @@ package io.raftlog.verify;
 import java.util.List;
 
 /**
- * The size of the workload.
+ * The parameters of a workload: its topic, its number of clients and its rate.
  *
  * <p>Immutable.
  *
@@ -11,8 +11,8 @@ import java.util.List;
  * @param rate sends per second, over all lanes
  * @param pollers the number of consumers that read every partition
  * @param members the number of members of the consumer group
- * @param copiers the number of members of a group that copies the topic in transactions; as many standalone
- *     transactional producers run too, if the client library has them
+ * @param copiers the number of group members that copy the topic in transactions. The same number of standalone
+ *     transactional producers runs too, if the client library supports them
  * @param seed the seed for keys, sizes and the moments at which clients are replaced
  */
 public record WorkloadPlan(
@@ -42,23 +42,23 @@ public record WorkloadPlan(
         return topic;
     }
 
-    /** The plan for the topic that transactions write to, and for the group that copies to it. */
+    /** Returns the plan for the output topic of the transactions, and for the group that copies records to it. */
     WorkloadPlan copies() {
         return new WorkloadPlan(
                 topic + "-copies", partitions, replicationFactor, lanes, rate, pollers, members, 0, seed);
     }
 
-    /** Whether a transactional id belongs to this run: to a member of the copying group, or to another producer. */
+    /** Returns whether a transactional id belongs to one of this run's producers. */
     public boolean isOwn(String transactionalId) {
         return transactionalId.startsWith(copies().group() + "/");
     }
 
-    /** The name of a further topic or group of this run. */
+    /** Returns a name for an additional topic or group of this run. */
     public String ownName(String suffix) {
         return topic + "." + suffix;
     }
 
-    /** Whether the name is that of this run's topic or group, or was made by {@link #ownName}. */
+    /** Returns whether a topic or group name belongs to this run, including the names from {@link #ownName}. */
     public boolean isOwnName(String name) {
         return name.equals(topic) || name.startsWith(ownName(""));
     }

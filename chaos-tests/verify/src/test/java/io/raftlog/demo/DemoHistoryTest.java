@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The demo must be able to fail: one example for each figure that it prints. */
+/** Checks that the demo detects each kind of error that it reports: lost, duplicated, reordered and altered records. */
 class DemoHistoryTest {
     private static final Value DAMAGED = Value.UNREADABLE;
 

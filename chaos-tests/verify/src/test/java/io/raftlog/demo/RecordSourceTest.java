@@ -49,7 +49,7 @@ class RecordSourceTest {
     }
 
     @Test
-    void aLineWithoutTheFieldIsNamed(@TempDir Path folder) throws Exception {
+    void aLineWithoutTheKeyFieldIsReported(@TempDir Path folder) throws Exception {
         Path file = Files.writeString(folder.resolve("in.jsonl"), "{\"k\":\"a\"}\n{\"other\":\"b\"}\n");
 
         assertThatThrownBy(() -> readAll(new FileRecords(file, new JsonField("k"))))

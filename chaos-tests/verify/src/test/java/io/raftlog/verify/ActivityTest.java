@@ -10,7 +10,7 @@ class ActivityTest {
     private static final Duration LONG = Duration.ofMinutes(30);
 
     @Test
-    void anIdleWorkloadFallsShortInAnyRun() {
+    void anIdleWorkloadIsReportedInAnyRun() {
         assertThat(new Activity().require("rounds").shortfalls(SHORT)).containsExactly("0 rounds, fewer than 1");
     }
 

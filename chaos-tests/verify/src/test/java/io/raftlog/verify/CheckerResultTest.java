@@ -17,7 +17,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The checker with the settings of a run, on commits and sends as the workloads record them. */
+/**
+ * Runs the checker with the settings of {@code raftlog verify}, on commits and sends in the form that the workloads
+ * record.
+ */
 class CheckerResultTest {
     private static final String GROUP = "verify";
     private static final TopicPartition MOVED = new TopicPartition("orders", 0);

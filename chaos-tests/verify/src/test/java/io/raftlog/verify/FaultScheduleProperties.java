@@ -41,7 +41,7 @@ class FaultScheduleProperties {
             assertThat(fault.kind()).isEqualTo(planned.kind());
             assertThat(fault.brokenAtOnce()).isEqualTo(1);
             assertThat(fault.nodes()).contains(2);
-            assertThat(fault(planned)).as("made again").isEqualTo(fault);
+            assertThat(fault(planned)).as("a second fault from the same plan").isEqualTo(fault);
         }
     }
 
@@ -72,7 +72,7 @@ class FaultScheduleProperties {
                 .doesNotContain(FaultKind.RESTART);
     }
 
-    /** A node becomes ready only when it reaches a majority. */
+    /** Healing a stopped node waits until it is ready, which requires that it can reach a majority. */
     @Property
     void aStoppedNodeIsStartedOnlyAfterItsLinksAreHealed(@ForAll FaultKind first, @ForAll boolean outlasts) {
         Set<FaultKind> severed = Set.of(FaultKind.CUT, FaultKind.ONE_WAY, FaultKind.FLAP, FaultKind.UNPLUG);

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The workloads of Kafka's client against a node in this JVM, so that mutants apply to the node. */
+/** Runs the workloads of Kafka's client against a node in this JVM, so that mutants can be applied to the node. */
 @LongRunning("the detector of two mutants; in CI, ScenarioTest runs the same workloads on three nodes")
 class KafkaWorkloadsTest {
     private static final String RAFT = "127.0.0.1:22381";
@@ -36,7 +36,7 @@ class KafkaWorkloadsTest {
             node[0].ready().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
             VerifyResult result = Verification.run(clients, TIMEOUT, plan, step -> {
-                // As in a run with a testbed, the last operations happen in a new leader epoch.
+                // Restart the node, as a run with a testbed does, so that the last operations see a new leader epoch.
                 if (step.equals("reading all topics")) {
                     node[0].close();
                     node[0] = start();
@@ -45,7 +45,8 @@ class KafkaWorkloadsTest {
 
             assertThat(result.examples()).isEmpty();
             assertThat(result.problems()).isEmpty();
-            // On a slow machine the common clients may do too little in ten seconds.
+            // Check only the Kafka workloads for coverage. On a slow machine, the others may do too little in ten
+            // seconds.
             assertThat(result.vacuous())
                     .noneMatch(reason -> result.workloads().keySet().stream().anyMatch(reason::startsWith));
             assertThat(result.workloads())

@@ -51,7 +51,7 @@ class ReplicaComparisonTest {
         assertThat(compare().differences()).singleElement().asString().contains("6 bytes", "other 3");
     }
 
-    /** If an entry of this index is missing, consumers read aborted records. */
+    /** A missing entry in the aborted transaction index would let consumers read aborted records. */
     @Test
     void anIndexOfAbortedTransactionsThatDiffersIsFound() throws IOException {
         write(1, "p", 0, "abc");

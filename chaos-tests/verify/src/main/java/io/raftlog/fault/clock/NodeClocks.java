@@ -19,14 +19,14 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The clock of each node, which can be set relative to the machine's. A small library, built with the machine's C
- * compiler, is loaded before the C library and adds an offset; {@link #unavailable} says what is missing. Only the wall
- * clock changes, not the monotonic one, so timeouts are not affected.
+ * Offsets the wall clock of individual nodes. Each node preloads a small library, built with the host's C compiler,
+ * that adds the offset. The monotonic clock is unchanged, so timeouts are not affected. {@link #unavailable} reports
+ * missing prerequisites.
  *
  * <p>Thread-safe for different nodes.
  */
 public final class NodeClocks {
-    /** The nodes use the machine's clock. */
+    /** The instance for a cluster without adjustable clocks. */
     public static final NodeClocks NONE = new NodeClocks(Map.of());
 
     private static final String SOURCE = "clock.c";
@@ -39,7 +39,7 @@ public final class NodeClocks {
         this.nodes = nodes;
     }
 
-    /** Why clocks cannot be set on this machine; empty if they can. The result is cached. */
+    /** Returns the reason why clocks cannot be adjusted on this host, or empty if they can. The result is cached. */
     public static Optional<String> unavailable() {
         return Probe.UNAVAILABLE;
     }
@@ -66,7 +66,7 @@ public final class NodeClocks {
                 Files.deleteIfExists(folder);
             }
         } catch (IOException | UncheckedIOException | NumberFormatException e) {
-            // If preloading fails, the program may print an error instead of the time.
+            // If preloading fails, date may print an error instead of the time, which causes the NumberFormatException.
             return Optional.of("cannot build the clock library: " + e.getMessage());
         }
     }
@@ -76,7 +76,10 @@ public final class NodeClocks {
         return Long.parseLong(SystemTool.run(preload.environment(), List.of("date", "+%s")));
     }
 
-    /** Gives each of these nodes its own clock from its next start on. The clock begins at the machine's time. */
+    /**
+     * Installs an adjustable clock for each node, which takes effect at the node's next start. The initial offset is
+     * zero.
+     */
     public static NodeClocks install(Map<Integer, NodePreload> nodes) {
         nodes.values().forEach(NodeClocks::install);
         return new NodeClocks(Map.copyOf(nodes));
@@ -100,7 +103,7 @@ public final class NodeClocks {
     public void set(int node, Duration ahead) {
         NodePreload preload = nodes.get(node);
         if (preload == null) {
-            throw new IllegalStateException("node " + node + " has no clock of its own");
+            throw new IllegalStateException("node " + node + " has no adjustable clock");
         }
         set(preload, ahead);
     }

@@ -1,4 +1,4 @@
-/** Clocks of nodes that can be set independently of the machine's. */
+/** Adjustable wall clocks for individual nodes. */
 @NullMarked
 package io.raftlog.fault.clock;
 

@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A file system in a file, on which a power cut can be simulated: data that was not synced is lost. Needs root, loop
- * devices, ext4, and Python for one ioctl; {@link #unavailable} says what is missing.
+ * An ext4 file system on a loop device. It can simulate a power cut, which loses all unsynced data. Requires root, and
+ * Python for one ioctl. {@link #unavailable} reports missing prerequisites.
  *
  * <p>Confined to one thread, except for {@link #close}.
  */
 public final class LoopDisk implements AutoCloseable {
     /**
-     * Shuts file systems down at once, without writing their journals: {@code EXT4_IOC_SHUTDOWN} with
-     * {@code EXT4_GOING_FLAGS_NOLOGFLUSH}.
+     * A Python script that shuts file systems down immediately, without flushing their journals. It uses
+     * {@code EXT4_IOC_SHUTDOWN} with {@code EXT4_GOING_FLAGS_NOLOGFLUSH}.
      */
     private static final String SHUTDOWN_SCRIPT = """
             import fcntl, os, struct, sys
@@ -28,7 +28,10 @@ public final class LoopDisk implements AutoCloseable {
             """;
 
     private static final List<String> PROGRAMS = List.of("mkfs.ext4", "mount", "umount", "fallocate", "python3");
-    /** The last free bytes are filled in small steps, because the file system may need some of them for itself. */
+    /**
+     * The last bytes of free space are filled with small writes, because the file system may need some of them for
+     * metadata.
+     */
     private static final long TAIL_BYTES = 8 << 20;
 
     private final Path image;
@@ -41,7 +44,7 @@ public final class LoopDisk implements AutoCloseable {
         this.mountPoint = mountPoint;
     }
 
-    /** Why this machine cannot have such disks; empty if it can. The result is cached. */
+    /** Returns the reason why loop devices cannot be used on this host, or empty if they can. The result is cached. */
     public static Optional<String> unavailable() {
         return Probe.UNAVAILABLE;
     }
@@ -108,7 +111,9 @@ public final class LoopDisk implements AutoCloseable {
         return mountPoint;
     }
 
-    /** Mounts the disk. The journal is written rarely, so that a power cut loses as much as possible. */
+    /**
+     * Mounts the disk with a long journal commit interval, so that a power cut loses as much unsynced data as possible.
+     */
     public synchronized void mount() {
         if (closed) {
             throw new IllegalStateException(mountPoint + " is closed");
@@ -174,7 +179,7 @@ public final class LoopDisk implements AutoCloseable {
         }
     }
 
-    /** Unmounts the disk permanently, even if another thread is about to mount it. */
+    /** Unmounts the disk, and makes all later calls of {@link #mount} fail, including concurrent ones. */
     @Override
     public synchronized void close() {
         closed = true;

@@ -11,12 +11,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A disk for the data of each node, or none.
+ * The loop devices that hold the nodes' data directories.
  *
  * <p>Confined to one thread.
  */
 public final class NodeDisks implements AutoCloseable {
-    /** The nodes use the machine's own disk. */
+    /** The instance for a cluster without loop devices. */
     public static final NodeDisks NONE = new NodeDisks(Map.of(), Optional.empty());
 
     private final Map<Integer, LoopDisk> disks;
@@ -31,7 +31,7 @@ public final class NodeDisks implements AutoCloseable {
      * Creates empty disks.
      *
      * @param data the mount point of each disk, by node
-     * @param images a new directory for the contents of the disks
+     * @param images a new directory for the disk images
      */
     public static NodeDisks mountedAt(Map<Integer, Path> data, Path images, long bytes) {
         NodeDisks disks = new NodeDisks(new TreeMap<>(), Optional.of(images));
@@ -50,7 +50,7 @@ public final class NodeDisks implements AutoCloseable {
     public LoopDisk of(int node) {
         LoopDisk disk = disks.get(node);
         if (disk == null) {
-            throw new IllegalStateException("node " + node + " has no disk of its own");
+            throw new IllegalStateException("node " + node + " has no loop device");
         }
         return disk;
     }

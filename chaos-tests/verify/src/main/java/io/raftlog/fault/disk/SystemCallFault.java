@@ -12,7 +12,10 @@ import java.io.Writer;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Makes system calls of a running process fail, with {@code strace}, until closed or until the process ends. */
+/**
+ * Injects faults into the system calls of a running process, using {@code strace}. The faults last until this object is
+ * closed or the process exits.
+ */
 public final class SystemCallFault implements AutoCloseable {
     private final Process strace;
 
@@ -21,8 +24,8 @@ public final class SystemCallFault implements AutoCloseable {
     }
 
     /**
-     * Why system call faults cannot be injected on this machine; empty if they can. The first call finds out by tracing
-     * an idle process.
+     * Returns the reason why system call faults cannot be injected on this host, or empty if they can. The first call
+     * probes this by tracing an idle process.
      */
     public static Optional<String> unavailable() {
         return Probe.UNAVAILABLE;
@@ -69,7 +72,7 @@ public final class SystemCallFault implements AutoCloseable {
             if (line == null || !line.contains("attached")) {
                 throw new IOException("strace did not attach: " + line);
             }
-            // strace must never block on its output.
+            // Drain the output, because strace would block once the pipe is full.
             DaemonThreads.start("strace-output", () -> skip(printed));
             return new SystemCallFault(strace);
         } catch (IOException e) {
@@ -81,7 +84,7 @@ public final class SystemCallFault implements AutoCloseable {
         try {
             printed.transferTo(Writer.nullWriter());
         } catch (IOException closed) {
-            // The output is not needed.
+            // The stream was closed, so there is nothing left to drain.
             return;
         }
     }

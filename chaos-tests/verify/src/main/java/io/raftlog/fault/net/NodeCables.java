@@ -14,14 +14,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * A network namespace for each node, connected to a bridge on this machine by a virtual cable that can be pulled: then
- * all packets are lost, also those of clients, and new connections hang. Needs root and {@code ip} of iproute2; {@link
- * #unavailable} says what is missing.
+ * Gives each node a network namespace, connected to a bridge on the host by a veth pair, called a cable. Pulling the
+ * cable drops all packets of the node, including those of clients, and makes new connections hang. Requires root and
+ * iproute2. {@link #unavailable} reports missing prerequisites.
  *
  * <p>Confined to one thread.
  */
 public final class NodeCables implements AutoCloseable {
-    /** The nodes use the machine's own network. */
+    /** The instance for a cluster without network namespaces. */
     public static final NodeCables NONE = new NodeCables("", "", Map.of());
 
     private static final AtomicInteger NUMBERS = new AtomicInteger();
@@ -33,8 +33,8 @@ public final class NodeCables implements AutoCloseable {
     private static final int HOST_NUMBER = 254;
 
     /**
-     * The bridge's name, and the prefix of the names of cables and namespaces. An interface name has at most 15
-     * characters.
+     * The name of the bridge, which is also the prefix of all cable and namespace names. It must be short, because an
+     * interface name has at most 15 characters.
      */
     private final String name;
 
@@ -47,7 +47,10 @@ public final class NodeCables implements AutoCloseable {
         this.places = places;
     }
 
-    /** Why this machine cannot have such networks; empty if it can. The result is cached. */
+    /**
+     * Returns the reason why network namespaces cannot be used on this host, or empty if they can. The result is
+     * cached.
+     */
     public static Optional<String> unavailable() {
         return Probe.UNAVAILABLE;
     }
@@ -71,7 +74,7 @@ public final class NodeCables implements AutoCloseable {
         }
     }
 
-    /** Creates cables to the nodes 1 to {@code nodes}. */
+    /** Creates a namespace and a cable for each node id from 1 to {@code nodes}. */
     public static NodeCables create(int nodes) {
         String inUse = SystemTool.run("ip", "-o", "-4", "addr", "show");
         String name = "rl" + Long.toString(ProcessHandle.current().pid(), 36) + "x" + NUMBERS.incrementAndGet();
@@ -110,7 +113,7 @@ public final class NodeCables implements AutoCloseable {
         }
     }
 
-    /** The name of the cable's end on this machine, and of the namespace. */
+    /** Returns the name of the node's veth interface on the host, which is also the name of its namespace. */
     private String cable(int node) {
         return name + "-" + node;
     }
@@ -130,7 +133,7 @@ public final class NodeCables implements AutoCloseable {
         SystemTool.run("ip", "link", "set", cable(node), "nomaster");
     }
 
-    /** Ends {@link #pull}; no effect on a connected node. */
+    /** Reconnects a node after {@link #pull}. Has no effect on a connected node. */
     public void plug(int node) {
         SystemTool.run("ip", "link", "set", cable(node), "master", name);
     }

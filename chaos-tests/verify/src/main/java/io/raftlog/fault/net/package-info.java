@@ -1,4 +1,4 @@
-/** Separate networks for nodes, built with Linux tools that need root. */
+/** Network namespaces for nodes, built with Linux tools that need root. */
 @NullMarked
 package io.raftlog.fault.net;
 

@@ -3,7 +3,7 @@ package io.raftlog.fault.system;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs several clean-up steps, of which some may fail. */
+/** Runs a list of cleanup steps, so that a failing step does not prevent the others. */
 public final class CleanupSteps {
     private CleanupSteps() {}
 

@@ -17,7 +17,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Runs programs of the operating system. */
+/** Runs external commands, such as {@code mount} and {@code ip}. */
 public final class SystemTool {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -28,7 +28,10 @@ public final class SystemTool {
                 .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
     }
 
-    /** Why {@code what}, which needs root and these programs, is not possible here; empty if it is possible. */
+    /**
+     * Checks that the user is root and that the programs are installed. Returns a message that says what is missing for
+     * the action {@code what}, or empty if nothing is.
+     */
     public static Optional<String> missingFor(String what, List<String> programs) {
         String user = System.getProperty("user.name");
         return "root".equals(user)
@@ -89,7 +92,7 @@ public final class SystemTool {
             }
             return text;
         } catch (TimeoutException e) {
-            throw new IOException(command + " did not end within " + timeout.toSeconds() + " s", e);
+            throw new IOException(command + " did not finish within " + timeout.toSeconds() + " s", e);
         } catch (ExecutionException e) {
             throw new IOException(command + ": " + e.getCause(), e);
         }

@@ -1,4 +1,4 @@
-/** Programs of the operating system that the faults use. */
+/** Helpers that run external commands for the faults. */
 @NullMarked
 package io.raftlog.fault.system;
 

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "demo",
-        description = "Three nodes, records, a kill -9 half-way, and a comparison of what is read with what was"
+        description = "Write records to three nodes, kill one halfway, and compare what is read with what was"
                 + " acknowledged.",
         footer = {"", "Exit code 0 only if nothing acknowledged was lost, duplicated, reordered or altered; else 5."})
 public final class DemoCommand extends Subcommand {
@@ -40,7 +40,7 @@ public final class DemoCommand extends Subcommand {
     @Option(
             names = "--input",
             paramLabel = "FILE",
-            description = "Send the lines of this file instead, a few million at most. Gzip is unpacked.")
+            description = "Send the lines of this file instead, a few million at most. It may be gzipped.")
     @Nullable
     Path input;
 
@@ -123,7 +123,9 @@ public final class DemoCommand extends Subcommand {
         }
     }
 
-    /** Ends the demo's use of the cluster. After a failure, data and logs are kept for inspection. */
+    /**
+     * Removes the cluster, unless {@code --keep} is set. After a failure, its data and logs are kept for inspection.
+     */
     private void finish(TemporaryResource<LocalCluster> cluster, boolean passed) {
         if (keep) {
             cluster.finish(kept -> {

@@ -6,8 +6,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 
 /**
- * A resource that a command creates and removes at the end, also after an interruption by Ctrl-C or a signal, even
- * while it is being created.
+ * A resource that a command creates and must remove when it ends. A shutdown hook also removes it after Ctrl-C or
+ * another signal, even if the signal arrives during its creation.
  *
  * <p>Thread-safe.
  */
@@ -19,7 +19,7 @@ final class TemporaryResource<T> {
 
     private final Consumer<T> removal;
     private final Thread shutdownHook = new Thread(this::interrupted, "interrupted");
-    /** Empty before it is created and after it was removed. */
+    /** The resource, or empty before its creation and after its removal. */
     private Optional<T> resource = Optional.empty();
 
     private boolean interrupted;
@@ -73,7 +73,9 @@ final class TemporaryResource<T> {
         finish(removal);
     }
 
-    /** Runs a last action instead of removing the resource; an interruption waits for it. */
+    /**
+     * Runs a final action on the resource instead of removing it. The shutdown hook waits for the action to complete.
+     */
     void finish(Consumer<T> action) {
         try {
             synchronized (this) {
@@ -110,7 +112,10 @@ final class TemporaryResource<T> {
         }
     }
 
-    /** Blocks until the JVM exits after a signal, so that nothing more is printed about a resource that is gone. */
+    /**
+     * Blocks until the JVM has exited. This keeps the calling thread from printing errors about a resource that the
+     * shutdown hook has removed.
+     */
     private static void awaitExit() {
         try {
             new CountDownLatch(1).await();

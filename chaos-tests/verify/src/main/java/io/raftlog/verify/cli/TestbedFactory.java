@@ -23,14 +23,14 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Creates the cluster of {@code raftlog verify} in a temporary directory. Its nodes have disks, networks and clocks of
- * their own if a fault needs them and the machine supports them.
+ * Creates the cluster of {@code raftlog verify} in a temporary directory. The nodes get loop devices, network
+ * namespaces and adjustable clocks if a selected fault needs them and the host supports them.
  *
  * <p>Immutable.
  *
  * @param upgradeFrom the distribution that the nodes run first, if an upgrade is tested
  * @param config settings of all nodes
- * @param notices called with the location of files that remain
+ * @param notices receives a message with the location of any files that are kept
  */
 record TestbedFactory(
         int nodes,
@@ -41,7 +41,7 @@ record TestbedFactory(
         Consumer<String> notices) {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
-    /** Returns when the nodes are ready. If they do not become ready, they are stopped. */
+    /** Creates the testbed, and blocks until its nodes are ready. If they fail to start, they are stopped. */
     TemporaryResource<Testbed> start() throws IOException {
         return AnyPorts.start(this::start);
     }
@@ -132,15 +132,15 @@ record TestbedFactory(
     private static Path directory(Testbed testbed) {
         Path parent = testbed.cluster().root().getParent();
         if (parent == null) {
-            throw new IllegalArgumentException(
-                    "not available here: " + testbed.cluster().root());
+            throw new IllegalArgumentException("the cluster's directory has no parent: "
+                    + testbed.cluster().root());
         }
         return parent;
     }
 
     /**
-     * The settings of all nodes, with a shorter session timeout for KIP-848 groups: with Kafka's default of 45 seconds,
-     * no member would expire during a fault.
+     * Returns the settings of all nodes. The session timeout of KIP-848 groups is shortened, because with Kafka's
+     * default of 45 seconds no member would expire during a fault.
      */
     private Map<String, String> nodeConfig() {
 

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  *
  * @param valid true, false or {@code "unknown"}
  * @param anomalies the number of each anomaly, root causes first
- * @param examples the first few of each anomaly
+ * @param examples the first few occurrences of each anomaly
  * @param undecided what could not be checked, and why
  * @param unseen acknowledged values that were never read
  */
@@ -30,9 +30,9 @@ record VerdictView(
         int events) {
 
     /**
-     * One anomaly.
+     * One occurrence of an anomaly.
      *
-     * @param events the numbers of the events that show it
+     * @param events the indexes of the history events that show the anomaly
      */
     record Example(String place, String what, List<Long> events) {
         static Example of(Finding finding) {

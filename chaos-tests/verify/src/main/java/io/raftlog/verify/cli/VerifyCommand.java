@@ -52,12 +52,12 @@ public final class VerifyCommand extends Subcommand {
     private static final String DEFAULT_FAULTS = "kill,pause,restart,cut,one-way,slow,flap";
     private static final int MIN_NODES = 3;
     private static final int MAX_NODES = 5;
-    /** A history with more sends than this would take too long to check. */
+    /** The maximum number of sends in a run. A longer history would take too long to check. */
     private static final double MAX_SENDS = 400_000;
 
     private static final double DEFAULT_RATE = 400;
 
-    /** Intervals so short that retention and compaction run both between faults and during them. */
+    /** Short check intervals, so that retention and compaction run both during and between faults. */
     private static final Map<String, String> SHORT_INTERVALS =
             Map.of("retention.check.interval.ms", "1000", "compaction.check.interval.ms", "1000");
 
@@ -78,9 +78,9 @@ public final class VerifyCommand extends Subcommand {
             names = "--faults",
             paramLabel = "KIND,..",
             description = "The faults to inject: kill, pause, restart, rolling, cut, one-way, slow, flap, reset,"
-                    + " half-close, bit-rot, truncate, wipe; with strace fsync, slow-disk; as root on Linux"
-                    + " disk-full, power, unplug; with a C compiler clock; with four nodes move; all for all of them,"
-                    + " none for nothing."
+                    + " half-close, bit-rot, truncate, wipe; fsync and slow-disk (need strace);"
+                    + " disk-full, power and unplug (need root on Linux); clock (needs a C compiler);"
+                    + " move (needs four nodes); or all, or none."
                     + " Default: " + DEFAULT_FAULTS + ".")
     @Nullable
     String faults;
@@ -113,9 +113,9 @@ public final class VerifyCommand extends Subcommand {
             names = "--client",
             paramLabel = "NAME",
             description = "The client library: raftlog, or kafka for Kafka's own Java client. With kafka,"
-                    + " there are also topics that are trimmed, expire, are compacted and are created again, and"
+                    + " the run also tests trimming, retention, compaction and the recreation of topics, and"
                     + " --bootstrap-server can name any cluster that speaks Kafka's protocol. Default: raftlog, with"
-                    + " some transactions of Kafka's client where verify injects faults.")
+                    + " additional transactions from Kafka's client if verify starts the cluster.")
     WorkloadClient client = WorkloadClient.RAFTLOG;
 
     enum WorkloadClient {
@@ -134,9 +134,9 @@ public final class VerifyCommand extends Subcommand {
         if (upgradeFrom != null
                 && (faults != null || client == WorkloadClient.KAFKA || global().bootstrapServers != null)) {
             throw CommandFailure.usage(
-                    "--upgrade-from starts a cluster of its own, without --faults and without Kafka's client");
+                    "--upgrade-from cannot be combined with --faults, --client kafka or --bootstrap-server");
         }
-        // Kafka's client logs errors during ordinary rebalances.
+        // Turn logging off if Kafka's client is used, because it logs errors during ordinary rebalances.
         boolean withKafka =
                 client == WorkloadClient.KAFKA || (global().bootstrapServers == null && upgradeFrom == null);
         logOnly(withKafka ? "OFF" : "ERROR");
@@ -198,10 +198,10 @@ public final class VerifyCommand extends Subcommand {
 
     private VerifyResult verifyExternalCluster(long runSeed, Path folder) throws Exception {
         if (faults != null && !faults.equals("none")) {
-            throw localClusterOnly("--faults are");
+            throw localClusterOnly("--faults");
         }
         if (nodes != null) {
-            throw localClusterOnly("--nodes is");
+            throw localClusterOnly("--nodes");
         }
         ClientLibrary clients = client == WorkloadClient.KAFKA
                 ? new KafkaLibrary(bootstrapServers(), groupProtocol(runSeed))
@@ -229,18 +229,17 @@ public final class VerifyCommand extends Subcommand {
         }
     }
 
-    /** The seed selects the protocol of the consumer groups, so that different runs cover both. */
+    /** Derives the consumer group protocol from the seed, so that different runs cover both protocols. */
     private static String groupProtocol(long seed) {
         return seed % 2 == 0 ? "classic" : "consumer";
     }
 
     private static CommandFailure localClusterOnly(String option) {
         return CommandFailure.usage(
-                option + " for a cluster of its own, not for one given with --bootstrap-server",
-                "omit one of the two options");
+                option + " cannot be combined with --bootstrap-server", "omit one of the two options");
     }
 
-    /** A failed deletion is reported, but does not change the result. */
+    /** Deletes the run's topics and groups. A failure is printed, but does not change the verdict. */
     private void delete(ClientLibrary clients, WorkloadPlan workload) {
         for (WorkloadPlan topic : workload.topics()) {
             try {

@@ -23,9 +23,8 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "history",
-        description =
-                "Check a recorded history: whether anything acknowledged was lost, duplicated, reordered or altered,"
-                        + " and much more.",
+        description = "Check a recorded history for records that were lost, duplicated, reordered or altered,"
+                + " and for other anomalies.",
         footer = {
             "",
             "A history is one event per line, {\"i\":0,\"t\":..,\"p\":..,\"type\":\"invoke\",\"f\":\"send\",\"v\":..} or"
@@ -35,13 +34,13 @@ import picocli.CommandLine.Parameters;
             "Exit code 0 only if it is valid; 5 if it is not, or if that could not be decided."
         })
 final class VerifyHistory extends Subcommand {
-    @Parameters(paramLabel = "FILE", description = "The history; - for standard input. Gzip is unpacked.")
+    @Parameters(paramLabel = "FILE", description = "The history; - for standard input. It may be gzipped.")
     String file;
 
     @Option(
             names = "--config",
             paramLabel = "JSON|FILE",
-            description = "Settings, as '{\"max_gap\":30}', or a file with them.")
+            description = "The checker's settings as JSON, such as '{\"max_gap\":30}', or a file that contains them.")
     @Nullable
     String config;
 

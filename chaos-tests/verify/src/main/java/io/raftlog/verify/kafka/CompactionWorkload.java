@@ -12,8 +12,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * Writes values and tombstones to a topic that is compacted continuously. Each key is written for a few rounds only, so
- * that no later record can hide a compaction bug.
+ * Writes values and tombstones to a topic that is compacted continuously. Each key is written for only a few rounds, so
+ * that later writes cannot mask a value that compaction has lost.
  */
 final class CompactionWorkload extends TopicWorkload {
     private static final String TOMBSTONES = "tombstones";
@@ -57,13 +57,13 @@ final class CompactionWorkload extends TopicWorkload {
         pause(MAX_PAUSE);
     }
 
-    /** Writes and scans until a scan shows that compaction has removed records. Only the last scan counts. */
+    /** Writes and scans until a scan shows that compaction has removed records. The checker uses only the last scan. */
     @Override
     void lastRound() throws InterruptedException {
         long deadline = System.nanoTime() + CLEANER_TIMEOUT.toNanos();
         long kept = topic.isUsable() ? topic.scan() : 0;
         while (kept >= acknowledged && System.nanoTime() - deadline < 0) {
-            // Kafka rolls the active segment only when another record arrives.
+            // Keep writing, because Kafka rolls the active segment only when another record arrives.
             write();
             Thread.sleep(CLEANER_POLL.toMillis());
             kept = topic.scan();

@@ -10,13 +10,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * A quiet topic whose records are deleted while its groups have no members, so that their committed offsets and leader
- * epochs point to records that are gone. One group uses Kafka's default reset policy, {@code latest}, and reads in
- * every round. The other uses {@code earliest} and skips some rounds, so the log start offset moves past its committed
+ * Deletes the records of a low-traffic topic while its two consumer groups are empty, so that their committed offsets
+ * and leader epochs refer to deleted records. One group uses Kafka's default reset policy, {@code latest}, and reads in
+ * every round. The other uses {@code earliest} and skips some rounds, so that the log start offset passes its committed
  * offsets.
  */
 final class DeletionWorkload extends TopicWorkload {
-    /** What deletes the records. */
+    /** How the records are deleted: by DeleteRecords requests, or by retention. */
     enum Deletion {
         TRIM,
         RETENTION
@@ -27,7 +27,10 @@ final class DeletionWorkload extends TopicWorkload {
     private static final Duration RETENTION = Duration.ofSeconds(6);
     private static final Duration MAX_PAUSE = Duration.ofSeconds(10);
 
-    /** Kafka checks retention every five minutes by default, and a restart resets that interval. */
+    /**
+     * The period in which retention must delete records at least once. It is long because Kafka checks retention only
+     * every five minutes by default, and a restart resets that timer.
+     */
     private static final Duration EXPIRY_PERIOD = Duration.ofMinutes(12);
 
     private final Deletion deletion;
@@ -92,7 +95,7 @@ final class DeletionWorkload extends TopicWorkload {
             earliest.resume();
         }
         if (deletion == Deletion.TRIM) {
-            // One partition keeps a record, so that its log starts within a batch.
+            // Keep the last record of one partition, so that its log start offset can fall inside a batch.
             Map<TopicPartition, Long> starts = new HashMap<>(resumed.committed());
             starts.computeIfPresent(topic.partitions().get(0), (partition, end) -> end - 1);
             topic.trim(starts);

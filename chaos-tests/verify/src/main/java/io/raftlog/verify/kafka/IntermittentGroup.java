@@ -14,16 +14,16 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * A consumer group that has a member only intermittently. The member resumes from the committed offsets, whose leader
- * epochs Kafka's client validates first, and commits its positions as applications do: including those after an offset
- * reset.
+ * A consumer group that is empty most of the time. Each new member resumes from the committed offsets, after Kafka's
+ * client has validated their leader epochs. It then commits its positions, as an application would, even after an
+ * offset reset.
  *
  * <p>Confined to one thread.
  */
 final class IntermittentGroup {
     static final String READ = "read";
 
-    /** Counts how often the member resumed with a record of another leader epoch than the last record it had read. */
+    /** The name of the counter for leader epoch changes between consecutive records that the group reads. */
     static final String NEW_LEADER = "resumed under a new leader";
 
     /** @param committed the positions of the member when it left, by partition */

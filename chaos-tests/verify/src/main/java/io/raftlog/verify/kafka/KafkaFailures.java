@@ -35,8 +35,8 @@ import org.apache.kafka.common.errors.UnknownTopicIdException;
 /**
  * Translates exceptions of Kafka's client to raftlog's error codes, which the checker knows.
  *
- * <p>Kafka's client retries by itself and reports only the last error: an earlier attempt may have had an effect. So
- * nearly every failure has an unknown outcome.
+ * <p>Kafka's client retries internally and reports only the last error, although an earlier attempt may have succeeded.
+ * Nearly every failure therefore has an unknown outcome.
  */
 final class KafkaFailures {
     private static final Map<Class<? extends Exception>, ErrorCode> REFUSED_BEFORE_SENDING = Map.of(
@@ -62,7 +62,7 @@ final class KafkaFailures {
         // A transaction has timed out, or its producer was replaced.
         UNKNOWN.put(InvalidTxnStateException.class, ErrorCode.INVALID_TRANSACTION_STATE);
         UNKNOWN.put(ProducerFencedException.class, ErrorCode.INVALID_TRANSACTION_STATE);
-        // A record of the transaction has expired.
+        // The client throws this when a record of the transaction exceeds its delivery timeout.
         UNKNOWN.put(TransactionAbortableException.class, ErrorCode.INVALID_TRANSACTION_STATE);
         UNKNOWN.put(TopicExistsException.class, ErrorCode.TOPIC_EXISTS);
         UNKNOWN.put(UnknownTopicIdException.class, ErrorCode.UNKNOWN_TOPIC);
@@ -91,7 +91,7 @@ final class KafkaFailures {
 
     static RaftlogException translated(Exception failure) {
         if (failure.getClass() == KafkaException.class && failure.getCause() instanceof KafkaException cause) {
-            // A transactional producer wraps an earlier failure in this way.
+            // Unwrap the plain KafkaException in which a transactional producer rethrows an earlier failure.
             return translated(cause);
         }
         ErrorCode refused = REFUSED_BEFORE_SENDING.get(failure.getClass());

@@ -37,7 +37,7 @@ record KafkaHealth(Admin admin, WorkloadPlan workload) implements ClusterHealth 
                                 "transaction " + transaction.transactionalId() + " is " + transaction.state()));
             }
         } catch (ExecutionException | TimeoutException e) {
-            problems.add("the nodes do not describe " + workload.topic() + ": " + e.getMessage());
+            problems.add("cannot describe " + workload.topic() + ": " + e.getMessage());
         }
         return problems;
     }

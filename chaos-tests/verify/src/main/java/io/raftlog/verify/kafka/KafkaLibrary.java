@@ -47,9 +47,9 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Kafka's Java client, for any cluster that speaks Kafka's protocol.
+ * The {@link ClientLibrary} for Kafka's Java client. It works with any cluster that speaks Kafka's protocol.
  *
- * @param servers HOST:PORT, separated by commas
+ * @param servers the bootstrap servers, as a comma-separated list of HOST:PORT
  * @param groupProtocol {@code classic}, or {@code consumer} (KIP-848)
  */
 public record KafkaLibrary(String servers, String groupProtocol) implements ClientLibrary {
@@ -110,7 +110,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
                 new RecreationWorkload(this, plan, journal, stop)));
         if (plan.copiers() > 0) {
             int number = plan.copiers() + 1;
-            // Short runs need no commits with offsets, because the copier may never be assigned a partition.
+            // Do not require commits with offsets in short runs, because the copier may never be assigned a partition.
             Activity first = journal.activity("first transaction protocol")
                     .require("commits")
                     .requireEvery(Duration.ofMinutes(3), "commits with offsets");
@@ -127,7 +127,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
 
     @Override
     public RecordReader reader() {
-        // An offset out of range must fail, not be reset.
+        // Disable the offset reset, so that an out-of-range offset is reported as an error.
         return new KafkaReader(consumer(Map.of(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none")));
     }
 
@@ -142,7 +142,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
         return member;
     }
 
-    /** A group member that has not subscribed yet. */
+    /** Creates a consumer for the group, without subscribing it. */
     Consumer<byte[], byte[]> member(String group, String reset) {
         Map<String, Object> config = new HashMap<>();
         config.put(ConsumerConfig.GROUP_ID_CONFIG, group);
@@ -150,7 +150,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
         config.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, reset);
         config.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 3 * SESSION_TIMEOUT_MS);
         if (groupProtocol.equals("classic")) {
-            // With KIP-848 the session timeout is a setting of the cluster.
+            // Only the classic protocol sets the session timeout in the client. With KIP-848, it is a broker setting.
             config.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, SESSION_TIMEOUT_MS);
         }
         return consumer(config);
@@ -189,7 +189,7 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
     static NewTopic newTopic(String name, int partitions, int replicas, Map<String, String> settings) {
         Map<String, String> configs = new HashMap<>(settings);
         configs.putIfAbsent(TopicConfig.RETENTION_MS_CONFIG, "-1");
-        // With fewer in-sync replicas than a majority, Kafka may lose acknowledged records.
+        // Require a majority of in-sync replicas, because Kafka could otherwise lose acknowledged records.
         configs.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, String.valueOf(replicas / 2 + 1));
         return new NewTopic(name, partitions, (short) replicas).configs(configs);
     }

@@ -102,7 +102,7 @@ record KafkaReader(Consumer<byte[], byte[]> consumer) implements RecordReader {
 
     @Override
     public int epoch() {
-        // The generation is negative outside of a group.
+        // Kafka reports a negative generation for a consumer that is not in a group.
         return Math.max(0, consumer.groupMetadata().generationId());
     }
 

@@ -22,7 +22,10 @@ final class KafkaSender implements TransactionalSender {
     private final boolean transactional;
     private final Runnable committed;
 
-    /** Whether a record has expired. Later records may then be refused because of the gap in the sequence. */
+    /**
+     * Whether a record has exceeded its delivery timeout. The resulting sequence gap may cause later records to be
+     * rejected.
+     */
     private volatile boolean expired;
 
     private volatile boolean closedAfterFailure;
@@ -34,8 +37,8 @@ final class KafkaSender implements TransactionalSender {
     }
 
     /**
-     * An idempotent producer that closes when the first record fails. Otherwise Kafka's client would bump its epoch and
-     * send the unacknowledged records again with new sequence numbers, and any cluster would write them twice.
+     * Wraps an idempotent producer, and closes it when the first record fails. Kafka's client would otherwise bump its
+     * epoch and resend the unacknowledged records with new sequence numbers, which duplicates them on any cluster.
      */
     static KafkaSender idempotent(Producer<byte[], byte[]> producer) {
         return new KafkaSender(producer, false, () -> {});
@@ -100,7 +103,8 @@ final class KafkaSender implements TransactionalSender {
             try {
                 producer.commitTransaction();
             } catch (InvalidProducerEpochException e) {
-                // The transaction timed out. A stale epoch is an anomaly only for non-transactional producers.
+                // The transaction timed out. Translate the error, because the checker treats a stale epoch as an
+                // anomaly.
                 throw new InvalidTxnStateException(e.getMessage());
             }
         });

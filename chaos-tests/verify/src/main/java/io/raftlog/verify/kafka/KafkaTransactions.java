@@ -29,23 +29,33 @@ import org.apache.kafka.common.errors.InvalidTxnStateException;
 record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable committed) {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
-    /** This timeout is shorter than the faults, so requests are retried while the first attempt is still in flight. */
+    /**
+     * The request timeout is shorter than most faults, so that requests are retried while the first attempt is still in
+     * flight.
+     */
     private static final int REQUEST_TIMEOUT_MS = 2_000;
 
-    /** This limit is below the client's request timeout, so a commit fails before the client would retry it. */
+    /**
+     * The value of {@code max.block.ms} for the first protocol. It is below the request timeout, so a commit fails
+     * before the client would retry it.
+     */
     private static final int FIRST_PROTOCOL_MAX_BLOCK_MS = 10_000;
 
     enum Protocol {
         /** The newest protocol that the cluster offers. With KIP-890, each transaction has its own producer epoch. */
         NEWEST,
         /**
-         * The protocol of clients before Kafka 4.0. A duplicate commit request can end the producer's next transaction,
-         * in Kafka too. So a producer whose commit gets no response is replaced before it retries.
+         * The protocol of clients before Kafka 4.0. With it, a duplicate commit request can end the producer's next
+         * transaction, even on Kafka. A producer whose commit gets no response is therefore replaced before it can
+         * retry.
          */
         FIRST
     }
 
-    /** A producer that has fenced its predecessors, and aborted their open transactions. */
+    /**
+     * Creates and initializes a transactional producer. This fences earlier producers with the same id, and aborts
+     * their open transactions.
+     */
     KafkaSender sender(String id) {
         Map<String, Object> config = new HashMap<>();
         config.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, id);
@@ -122,7 +132,7 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
             sender.producer().sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
             sender.commit();
         } catch (InvalidProducerEpochException e) {
-            // The transaction timed out. A stale epoch is an anomaly only for non-transactional producers.
+            // The transaction timed out. Translate the error, because the checker treats a stale epoch as an anomaly.
             throw new InvalidTxnStateException(e.getMessage());
         }
     }

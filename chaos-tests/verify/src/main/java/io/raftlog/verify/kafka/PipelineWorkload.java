@@ -28,10 +28,10 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * A producer without idempotence that pipelines its requests, as librdkafka does by default. It writes a burst of
- * requests to one connection before it reads the first response, and never retries. Small requests cycle through the
- * compression codecs. A burst of large requests has more bytes than a partition replicates at once. Each round has a
- * new topic, which is scanned and deleted to free the disks.
+ * A non-idempotent producer that pipelines its requests, as librdkafka does by default. It writes a burst of requests
+ * to one connection before it reads the first response, and never retries. Small requests cycle through the compression
+ * codecs. A burst of large requests exceeds the bytes that a partition can have in flight. Each round uses a new topic,
+ * which is scanned and then deleted to free disk space.
  */
 final class PipelineWorkload extends TopicWorkload {
     private static final String LARGE = "large requests";
@@ -88,7 +88,8 @@ final class PipelineWorkload extends TopicWorkload {
             topics++;
         }
         topic.delete();
-        // Use a new name: a late Produce request has no topic id, and would reach a new topic of the same name.
+        // Use a new topic name. These Produce requests carry no topic id, so a delayed one could reach a recreated
+        // topic.
         topic = topic.name().endsWith("-" + topics) ? topic : topic("-" + topics, 1);
         topic.create(Map.of());
     }
@@ -119,7 +120,7 @@ final class PipelineWorkload extends TopicWorkload {
         return codec == CompressionType.NONE ? "uncompressed" : codec.name;
     }
 
-    /** Returns the number of acknowledged requests. */
+    /** Sends a burst of requests on a new connection, and returns the number that were acknowledged. */
     private int burst(List<Request> requests) {
         Node leader = leader().orElse(null);
         if (leader == null) {
@@ -163,7 +164,7 @@ final class PipelineWorkload extends TopicWorkload {
                 connection.send(partition(), request.batch());
             }
         } catch (IOException e) {
-            // The responses are still read: the node may have sent some before it closed the connection.
+            // Still read the responses, because the node may have sent some before it closed the connection.
         }
     }
 

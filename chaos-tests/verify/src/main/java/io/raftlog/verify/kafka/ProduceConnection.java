@@ -20,13 +20,13 @@ import org.apache.kafka.common.requests.ProduceResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 
 /**
- * One connection for {@code Produce} requests that are pipelined. Kafka's client is unsuitable here, because it hides
- * its connections and its retries.
+ * A raw connection that sends pipelined {@code Produce} requests. Kafka's client cannot be used for this, because it
+ * manages connections and retries internally.
  *
  * <p>Confined to one thread.
  */
 final class ProduceConnection implements AutoCloseable {
-    /** The first version with tagged fields; Kafka has it since 2.8. */
+    /** The first version of Produce with tagged fields, which Kafka has supported since 2.8. */
     private static final short VERSION = 9;
 
     private static final int CONNECT_TIMEOUT_MS = 5_000;

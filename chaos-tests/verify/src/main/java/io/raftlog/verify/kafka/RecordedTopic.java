@@ -34,9 +34,9 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topic of one workload. Its operations are recorded in the history, and throw a {@link RaftlogException} if they
- * fail. The history names each incarnation as a separate topic, such as {@code name~1}, so the checker reports a record
- * from an earlier incarnation as a phantom.
+ * A topic whose operations are recorded in the history. Failed operations throw {@link RaftlogException}. The topic may
+ * be deleted and recreated, and the history gives each incarnation its own name, such as {@code name~1}. The checker
+ * therefore reports a record from an earlier incarnation as a phantom.
  *
  * <p>Confined to one thread.
  */
@@ -60,7 +60,10 @@ final class RecordedTopic {
     private boolean expiring;
     private boolean startMayMove;
 
-    /** The id of the topic with this name that must be deleted before the next incarnation. */
+    /**
+     * The id of the existing topic with this name, which must be deleted before the next incarnation is created. Null
+     * if there is none.
+     */
     private @Nullable Uuid id;
 
     RecordedTopic(KafkaLibrary library, Journal journal, String name, int partitionCount, int replicas) {
@@ -86,7 +89,7 @@ final class RecordedTopic {
         return usable;
     }
 
-    /** The partition as the history names it. */
+    /** Returns the partition under the name of the current incarnation, as it appears in the history. */
     io.raftlog.model.TopicPartition recorded(TopicPartition partition) {
         return new io.raftlog.model.TopicPartition(name + "~" + incarnation, partition.partition());
     }
@@ -142,7 +145,7 @@ final class RecordedTopic {
                         .thenApply(topics -> Objects.requireNonNull(topics.get(name))));
     }
 
-    /** @param starts the new log start of each partition */
+    /** @param starts the new log start offset of each partition */
     void trim(Map<TopicPartition, Long> starts) {
         startMayMove = true;
         Map<TopicPartition, RecordsToDelete> request = new HashMap<>();
@@ -212,9 +215,10 @@ final class RecordedTopic {
         }
     }
 
-    /** Polls until the consumer has all partitions and has reached their present ends. */
+    /** Polls until the consumer is assigned all partitions and has reached their current end offsets. */
     void readToEnd(Consumer<byte[], byte[]> consumer, Poller poller) {
-        // This query also keeps the consumer away from a former leader, which may still have an earlier incarnation.
+        // Querying the end offsets also makes the consumer find the current leaders. A former leader may still have an
+        // earlier incarnation of the topic.
         Map<TopicPartition, Long> ends = consumer.endOffsets(partitions());
         long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
         do {

@@ -10,9 +10,8 @@ import java.util.Map;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * A topic that is deleted and created again under one name, with one producer and one group throughout. Each
- * incarnation is scanned before it is deleted, and the incarnations cycle through the values of
- * {@code compression.type}.
+ * Repeatedly deletes and recreates a topic under the same name, while one producer and one group keep using it. Each
+ * incarnation is scanned before it is deleted. The incarnations cycle through the values of {@code compression.type}.
  */
 final class RecreationWorkload extends TopicWorkload {
     private static final String CREATED = "incarnations";
@@ -22,8 +21,8 @@ final class RecreationWorkload extends TopicWorkload {
             List.of("producer", "gzip", "snappy", "lz4", "zstd", "uncompressed");
 
     /**
-     * The pause after a deletion. Replicas learn of a deletion only after it is acknowledged, in Kafka too, and keep
-     * acknowledging records until then.
+     * The pause after a deletion. As in Kafka, replicas learn of a deletion only after it was acknowledged, and keep
+     * accepting records until then.
      */
     private static final Duration AFTER_DELETION = Duration.ofSeconds(2);
 

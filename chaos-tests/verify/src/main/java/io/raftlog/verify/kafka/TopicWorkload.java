@@ -11,8 +11,8 @@ import java.time.Duration;
 import java.util.Random;
 
 /**
- * A client with a topic of its own. It works in rounds; a failed round is abandoned, and the next one starts from the
- * topic's current state.
+ * The base class of workloads that manage their own topic. They run in rounds. A failed round is abandoned, and the
+ * next one starts from the topic's current state.
  *
  * <p>Confined to one thread at a time.
  */
@@ -45,10 +45,10 @@ abstract class TopicWorkload implements WorkloadClient {
         this.random = new Random(plan.seed() * 53 + name.hashCode());
     }
 
-    /** One round during the faults, with the pause that follows it. */
+    /** Runs one round while faults are being injected, including the pause after it. */
     abstract void round() throws InterruptedException;
 
-    /** The round after the last restart, which ends with the final scan. It is repeated if it fails. */
+    /** Runs the round after the last restart, which ends with the final scan. It is retried if it fails. */
     abstract void lastRound() throws InterruptedException;
 
     @Override
@@ -83,7 +83,7 @@ abstract class TopicWorkload implements WorkloadClient {
         }
     }
 
-    /** A topic that is not created yet, with this workload's name and a suffix. */
+    /** Returns a handle for a topic that is named after this workload and the suffix. Does not create the topic. */
     final RecordedTopic topic(String suffix, int partitions) {
         return new RecordedTopic(library, journal, plan.ownName(name + suffix), partitions, plan.replicationFactor());
     }
@@ -93,7 +93,7 @@ abstract class TopicWorkload implements WorkloadClient {
         return new CheckedValue(CheckedValue.value(LANE, values++), key, padding);
     }
 
-    /** Pauses for a random time up to {@code max}; returns whether it is time to stop. */
+    /** Sleeps for a random time up to {@code max}. Returns whether a stop was requested. */
     final boolean pause(Duration max) throws InterruptedException {
         return stop.await(Duration.ofMillis(random.nextLong(max.toMillis())));
     }

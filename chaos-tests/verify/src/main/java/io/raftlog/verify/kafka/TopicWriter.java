@@ -41,9 +41,7 @@ final class TopicWriter implements AutoCloseable {
     private int producers;
     private int writes;
 
-    /**
-     * How the history identifies the producer; {@code program} is the position of its next record in the send order.
-     */
+    /** The producer's id in the history ({@code x.pid}). {@code program} counts its sends ({@code x.prog}). */
     private long producerId;
 
     private long program;
@@ -68,8 +66,8 @@ final class TopicWriter implements AutoCloseable {
     }
 
     /**
-     * Writes the records and waits until all are acknowledged. After a failure, closes the producer, so that it retries
-     * nothing.
+     * Writes the records and waits until all are acknowledged. After a failure, closes the producer to stop its
+     * retries.
      */
     void write(List<Write> records) {
         if (++writes % WRITES_PER_PRODUCER == 0) {
@@ -82,7 +80,7 @@ final class TopicWriter implements AutoCloseable {
             CompletableFuture<?> result = send(current, record);
             results.add(result);
             if (result.isCompletedExceptionally()) {
-                // Give up, because each further send would block on metadata for just as long.
+                // Stop sending, because each further send would block on the missing metadata again.
                 break;
             }
         }
@@ -100,8 +98,8 @@ final class TopicWriter implements AutoCloseable {
         return KafkaSender.idempotent(workload.library.producer(Map.of(
                 ProducerConfig.COMPRESSION_TYPE_CONFIG,
                 codecs[producers++ % codecs.length].name,
-                // Only one request is in flight: a partition with no state for a producer accepts any sequence number
-                // first.
+                // Allow only one request in flight. A partition without state for a producer accepts any first sequence
+                // number, so requests could be reordered.
                 ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION,
                 1,
                 ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,

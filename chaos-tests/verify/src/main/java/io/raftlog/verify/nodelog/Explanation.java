@@ -6,33 +6,33 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Log records that look like defects but are expected. Each is matched by its logger, message and exception and, if a
- * fault is the cause, only on a node that was affected by the fault at that time. For example, a halt after a disk
- * error is expected only if a disk error was injected.
+ * The known causes of log records that look like defects. An explanation matches a record by logger, message and
+ * exception. If its cause is a fault, it matches only on the affected node and during the fault. For example, a halt
+ * after a disk error is expected only if a disk error was injected.
  */
 enum Explanation {
-    /** After a failed fsync it is unknown what is on the disk: the node must stop. */
+    /** The node halts after a failed fsync, because the state of the file is unknown. */
     DISK_FAILED(
             "io.raftlog.broker.halt.NotedHalt",
             "this node stops: .+",
             "",
             ".*java\\.io\\.IOException: Input/output error",
             Cause.FAILED_FSYNC),
-    /** The fsync of a candidate's vote for itself failed. The node stops, which is checked separately. */
+    /** A candidate failed to sync its vote for itself. The halt that follows is checked separately. */
     VOTE_NOT_FORCED(
             "org.apache.ratis.server.impl.LeaderElection",
             "\\S+-LeaderElection\\d+: Failed, state=RUNNING",
             "",
             ".*java\\.io\\.IOException: Input/output error",
             Cause.FAILED_FSYNC),
-    /** A committed entry cannot be written: the node must stop. */
+    /** The node halts because it cannot write an entry to its full disk. */
     DISK_FILLED_UP(
             "io.raftlog.broker.halt.NotedHalt",
             "this node stops: .+",
             "",
             ".*java\\.io\\.IOException: No space left on device",
             Cause.FULL_DISK),
-    /** A file was damaged while the node was down: its replica must not vote before it is rebuilt. */
+    /** A file was damaged while the node was down. The node quarantines the replica until it is rebuilt. */
     DAMAGE_FOUND_AT_START(
             "io.raftlog.raft.gate.StartGate",
             "Raft group \\S+ is quarantined: (the Raft log in \\S+ ends with entry .*|\\S+\\.log at byte \\d+: .*"
@@ -40,14 +40,14 @@ enum Explanation {
             "",
             "",
             Cause.DAMAGED_FILE),
-    /** Ratis could not write the group's configuration to a full disk. The node stops, which is checked separately. */
+    /** Ratis could not write the group's configuration to a full disk. The halt that follows is checked separately. */
     MEMBERS_NOT_WRITTEN_TO_A_FULL_DISK(
             "org.apache.ratis.server.storage.RaftStorage",
             "Failed writing configuration to file:\\S+/raft-meta\\.conf",
             "",
             ".*java\\.io\\.IOException: No space left on device",
             Cause.FULL_DISK),
-    /** A candidate could not write its vote. The node stops, which is checked separately. */
+    /** A candidate could not write its vote to a full disk. The halt that follows is checked separately. */
     VOTE_NOT_WRITTEN_TO_A_FULL_DISK(
             "org.apache.ratis.server.impl.LeaderElection",
             "\\S+-LeaderElection\\d+: Failed, state=RUNNING",
@@ -55,8 +55,8 @@ enum Explanation {
             ".*java\\.io\\.IOException: No space left on device",
             Cause.FULL_DISK),
     /**
-     * A bit was flipped in a file that is not read at startup. The scrubber finds the damage, or a read on behalf of
-     * another replica does.
+     * A bit was flipped in a file that is not read at startup. The damage is found later, by the scrubber or by a read
+     * for another replica.
      */
     DAMAGE_FOUND_BY_READING(
             "io.raftlog.broker.storage.ReplicaScrubber",
@@ -65,7 +65,7 @@ enum Explanation {
             "",
             "",
             Cause.FLIPPED_BIT),
-    /** The cleaner read the flipped bit before the scrub did. It never rewrites a damaged batch. */
+    /** The log cleaner found the flipped bit before the scrubber did, and refused to rewrite the damaged batch. */
     DAMAGE_FOUND_BY_COMPACTION(
             "io.raftlog.broker.storage.CompactionScheduler",
             "\\S+ cannot be compacted; .*",
@@ -89,16 +89,18 @@ enum Explanation {
             ".*: No space left on device",
             Cause.FULL_DISK),
 
-    /** Every start logs why the node stopped before. The stop itself was checked when it happened. */
+    /**
+     * At each start, a node logs the reason for its previous halt. That halt has its own log record, which is checked.
+     */
     PREVIOUS_HALT_LOGGED(
             "io.raftlog.broker.storage.HaltHistory",
             "before this start, node \\d+ stopped itself at .*",
             "",
             "",
             Cause.NONE),
-    /** Every start also prints why the node stopped before. */
+    /** At each start, a node also prints the reason for its previous halt to the console. */
     PREVIOUS_HALT_PRINTED("", "node \\d+ of \\S+  pid .*", "  before: node \\d+ stopped itself at .*", "", Cause.NONE),
-    /** A leader sends until it learns that a follower is closing; Ratis logs this as ERROR. */
+    /** A leader keeps sending appends to a follower that is closing, and Ratis logs the rejection as an error. */
     APPEND_WHILE_A_REPLICA_CLOSES(
             "org.apache.ratis.server.RaftServer$Division",
             "\\S+: Failed appendEntries\\* .*",
@@ -106,7 +108,10 @@ enum Explanation {
                     + " current state is (CLOSING|CLOSED)",
             "",
             Cause.NONE),
-    /** A leader saw a higher term while it prepared an append; its appenders end with its leadership. */
+    /**
+     * A leader saw a higher term while it was preparing an append. The appender fails, which is harmless because the
+     * leader steps down.
+     */
     APPENDER_SAW_A_HIGHER_TERM(
             "org.apache.ratis.server.leader.LogAppenderDaemon",
             "\\S+-LogAppenderDaemon failed",
@@ -130,7 +135,10 @@ enum Explanation {
             "java\\.util\\.concurrent\\.RejectedExecutionException: EventProcessor is closed\\.",
             "",
             Cause.NONE),
-    /** A timer's write, such as the end of a rebalance, was not committed in time. The members rejoin. */
+    /**
+     * A write that a group timer triggered, such as the end of a rebalance, was not committed in time. The members
+     * recover by rejoining.
+     */
     GROUP_TIMER_NOT_COMMITTED(
             "org.apache.kafka.coordinator.common.runtime.CoordinatorTimerImpl",
             ".+ The write event .+ for the timer .+ failed due to .+\\. Ignoring it\\. ?",
@@ -146,7 +154,7 @@ enum Explanation {
             "",
             Cause.NONE);
 
-    /** The fault that must have been injected. */
+    /** The fault that must have been injected for an explanation to apply. */
     private enum Cause {
         NONE,
         FAILED_FSYNC,
@@ -185,7 +193,7 @@ enum Explanation {
         this.cause = cause;
     }
 
-    /** The full name of the logger; empty for printed output. */
+    /** The full name of the logger; empty for console output. */
     String logger() {
         return logger;
     }
@@ -194,7 +202,7 @@ enum Explanation {
         return message;
     }
 
-    /** @param nodeFaults the faults that affected the node of the record */
+    /** @param nodeFaults the faults that affected the node which logged the record */
     boolean explains(LogRecord record, List<FaultPeriod> nodeFaults) {
         return record.isFrom(logger)
                 && message.matcher(record.message()).matches()

@@ -6,14 +6,14 @@ import java.time.Instant;
 import java.util.Set;
 
 /**
- * When a fault affected which nodes, by the machine's clock.
+ * The wall-clock period during which a fault affected a set of nodes.
  *
  * <p>Immutable.
  *
  * @param until when the cluster had recovered completely
  */
 public record FaultPeriod(FaultKind kind, Set<Integer> nodes, Instant from, Instant until) {
-    /** Allows for asynchronous logging, and clocks of different resolution. */
+    /** The tolerance at both ends of the period, for asynchronous logging and differences in clock resolution. */
     private static final Duration SLACK = Duration.ofSeconds(2);
 
     public FaultPeriod {

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A record of a node's log: a line, and the lines that belong to it.
+ * One record of a node's log: its first line and any continuation lines, such as a stack trace.
  *
  * <p>Immutable.
  *
  * @param file the file's name in the node's log directory
- * @param line the number of its first line, from 1
- * @param time the timestamp; empty for printed output, as are the level and the logger
+ * @param line the line number of the record's first line, starting at 1
+ * @param time the timestamp. For console output, the time, the level and the logger are empty
  * @param logger the logger's name, abbreviated as in the log
  * @param more the following lines: the rest of the message, or a stack trace
  */

@@ -11,10 +11,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Groups the lines of one file into records. A record begins with a line that has a time and a level. In a file without
- * such lines, which contains printed output, every line begins a record, except for those of stack traces.
+ * Groups the lines of one file into records. A record begins with a line that has a timestamp and a level. In console
+ * output, which has no such lines, every line begins a record unless it is part of a stack trace.
  *
- * <p>Holds one record at a time, and keeps only the beginning and the causes of a long one. Confined to one thread.
+ * <p>Only the current record is held in memory. A long record is cut to its first lines and its "Caused by" lines.
+ * Confined to one thread.
  */
 public final class LogRecords {
     static final String CAUSE = "Caused by: ";

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds records in a node's log that need an explanation and have none: every record at level ERROR needs one, and so
- * does a broken invariant at any level.
+ * Finds suspicious records in a node's log that have no {@link Explanation}. A record is suspicious if it has level
+ * ERROR, or reports a broken invariant at any level.
  *
  * <p>Immutable.
  */
@@ -26,7 +26,7 @@ public final class NodeLogChecker {
         return suspicious && explanation(record).isEmpty();
     }
 
-    /** Why a record that looks like a defect is expected. */
+    /** Returns the first explanation that matches the record, if any. */
     Optional<Explanation> explanation(LogRecord record) {
         return Arrays.stream(Explanation.values())
                 .filter(each -> each.explains(record, faults))

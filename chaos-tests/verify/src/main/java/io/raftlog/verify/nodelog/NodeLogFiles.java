@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import java.util.zip.ZipException;
 
-/** Reads everything that a node has logged and printed, including rolled and compressed files, line by line. */
+/** Reads a node's log files and console output line by line, including rolled and compressed files. */
 public final class NodeLogFiles {
     private NodeLogFiles() {}
 
@@ -26,7 +26,8 @@ public final class NodeLogFiles {
                     line = lines.next();
                 }
             } catch (EOFException | ZipException truncated) {
-                // The node was killed while it compressed this file; the original is still there.
+                // The node was killed while compressing this file. The uncompressed original still exists, and is read
+                // too.
             }
             records.end();
         }

@@ -1,4 +1,4 @@
-/** Reads the logs of nodes and finds what the injected faults do not explain. */
+/** Reads the logs of nodes, and finds errors that the injected faults do not explain. */
 @NullMarked
 package io.raftlog.verify.nodelog;
 

@@ -42,7 +42,7 @@ class NodeClocksTest {
     private record Times(long wallMs, long monotonicMs) {}
 
     private Process start() throws IOException {
-        assumeTrue(NodeClocks.unavailable().isEmpty(), () -> "no clocks: " + NodeClocks.unavailable());
+        assumeTrue(NodeClocks.unavailable().isEmpty(), () -> "no adjustable clocks: " + NodeClocks.unavailable());
         var preload = new NodePreload(folder);
         clocks = NodeClocks.install(Map.of(NODE, preload));
         var builder = new ProcessBuilder(

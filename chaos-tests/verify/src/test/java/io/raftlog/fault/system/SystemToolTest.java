@@ -25,7 +25,7 @@ class SystemToolTest {
                 .hasMessageContaining("no such disk");
     }
 
-    /** The program prints nothing and keeps its output open, like {@code umount} on a disk that hangs. */
+    /** The test's command hangs without printing or closing its output, like {@code umount} on an unresponsive disk. */
     @Test
     @Timeout(120)
     void aProgramThatHangsIsKilledAndReported() {
@@ -33,7 +33,7 @@ class SystemToolTest {
 
         assertThatThrownBy(() -> SystemTool.run(SHORT, Map.of(), List.of("sleep", "600")))
                 .isInstanceOf(UncheckedIOException.class)
-                .hasMessageContaining("sleep 600 did not end");
+                .hasMessageContaining("sleep 600 did not finish");
 
         await().atMost(DEADLINE).until(() -> before.containsAll(children()));
     }

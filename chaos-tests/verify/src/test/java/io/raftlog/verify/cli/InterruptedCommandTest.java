@@ -21,7 +21,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** After Ctrl-C or a signal nothing remains: no process, no file, no mount, no network. */
+/**
+ * Checks that a command which is interrupted by a signal leaves no process, file, mount or network interface behind.
+ */
 @Slow("starts demos and verifications, and interrupts them")
 class InterruptedCommandTest {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
@@ -54,7 +56,7 @@ class InterruptedCommandTest {
     }
 
     @Test
-    @LongRunning("repeats the first test half a demo later")
+    @LongRunning("repeats the first test at a later stage of the demo")
     void aDemoWhoseKilledNodeIsRestarting() throws Exception {
         Process demo = start("demo", "--records", "20000");
         awaitWhileRunning(demo, () -> printed().contains("kill -9"));
@@ -64,7 +66,7 @@ class InterruptedCommandTest {
         assertNothingIsLeft(demo);
     }
 
-    /** The nodes have their own disks and networks if the machine supports that. */
+    /** With {@code --faults all}, the nodes also get loop devices and network namespaces, if the host supports them. */
     @Test
     void aVerificationWhoseNodesAreStarting() throws Exception {
         Process verify = start("verify", "--faults", "all");
@@ -111,9 +113,7 @@ class InterruptedCommandTest {
         });
     }
 
-    /**
-     * Sends SIGINT, or SIGTERM if SIGINT is ignored: a shell's background jobs and their children ignore it.
-     */
+    /** Sends SIGINT. Sends SIGTERM instead if the process ignores SIGINT, as the background jobs of a shell do. */
     private static void interrupt(Process command) throws Exception {
         signal(ignoresCtrlC(command) ? "TERM" : "INT", command);
     }
@@ -176,7 +176,7 @@ class InterruptedCommandTest {
                 .flatMap(node -> node.pid().stream());
     }
 
-    /** All node processes, recorded or not. */
+    /** Returns all running node processes, including those whose pid the cluster has not recorded yet. */
     private Stream<ProcessHandle> nodes() {
         return ProcessHandle.allProcesses()
                 .filter(process -> commands.stream().noneMatch(command -> command.pid() == process.pid()))

@@ -37,13 +37,14 @@ import org.junit.jupiter.api.io.TempDir;
  * Three nodes run in separate network namespaces, and one is unreachable, as after a power cut: connections to it are
  * neither accepted nor refused. This cannot be simulated on the loopback interface.
  */
-@Slow("three nodes on hosts of their own, which needs root")
+@Slow("three nodes in network namespaces, which need root")
 @Timeout(value = 4, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MachineOffTest {
     private static final int FIRST_PORT = 25_001;
     private static final int RECORDS = 200;
     /**
-     * The request timeout. It must stay below the 30 s that a connection attempt would take without its own timeout.
+     * The request timeout. It must be below the default connect timeout of 30 s, so that a client that waits for that
+     * timeout fails the test.
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
@@ -111,7 +112,7 @@ class MachineOffTest {
                     TestStdio stdio = TestStdio.create(folder, Map.of(), "key:value\n");
                     return stdio.run(arguments(command)) == 0
                             ? Stream.empty()
-                            : Stream.of(command + ": " + stdio.said());
+                            : Stream.of(command + ": " + stdio.stderr());
                 })
                 .toList();
 
@@ -136,7 +137,7 @@ class MachineOffTest {
             cables.pull(metadataLeader());
 
             send(producer, RECORDS);
-            // Each request starts at another node, so one of them tries the unreachable node first.
+            // Each request starts at a different node, so one of them tries the unreachable node first.
             for (String topic : List.of("parcels", "letters", "bills")) {
                 client.admin().createTopic(NewTopic.of(topic)).join();
             }

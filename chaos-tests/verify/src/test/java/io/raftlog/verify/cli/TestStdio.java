@@ -33,7 +33,7 @@ record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream e
         return new TestStdio(stdio, out, err);
     }
 
-    /** A variant in which each write to standard output fails with this message. */
+    /** Returns streams in which each write to standard output fails with the given message. */
     Stdio writingTo(String failure) {
         return stdio.withOut(new Stdout(new OutputStream() {
             @Override
@@ -51,7 +51,7 @@ record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream e
         return out.toString(UTF_8);
     }
 
-    String said() {
+    String stderr() {
         return err.toString(UTF_8);
     }
 }

@@ -37,8 +37,8 @@ class UnhealthyClusterTest {
     void verifyRefusesTheClusterAndSuggestsAHealthCheck() {
         int exit = run.run("verify", "-b", cluster.bootstrapServers(), "--timeout", "15s", "--seed", "7");
 
-        assertThat(exit).as(run.said()).isEqualTo(4);
-        assertThat(run.said())
+        assertThat(exit).as(run.stderr()).isEqualTo(4);
+        assertThat(run.stderr())
                 .contains("RL-2004 the cluster is not healthy: ")
                 .contains("node 3")
                 .contains("raftlog cluster health -b " + cluster.bootstrapServers());
@@ -47,7 +47,7 @@ class UnhealthyClusterTest {
     @Test
     void theNodeIsListedAsUnreachable() {
         assertThat(run.run("node", "list", "-b", cluster.bootstrapServers()))
-                .as(run.said())
+                .as(run.stderr())
                 .isZero();
 
         assertThat(run.printed().lines().skip(1))

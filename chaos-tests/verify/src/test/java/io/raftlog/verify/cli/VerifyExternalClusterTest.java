@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code raftlog verify -b} runs only the clients, because it must not break the given cluster. */
+/** Tests {@code raftlog verify -b}, which runs only the clients and injects no faults into the given cluster. */
 @Slow("verifies a cluster for ten seconds")
 class VerifyExternalClusterTest {
     private static final int FIRST_PORT = 22_021;
@@ -45,12 +45,12 @@ class VerifyExternalClusterTest {
 
         int exit = verify("--duration", "10s", "--seed", "7", "--report", "report");
 
-        assertThat(exit).as("%s%s", run.said(), run.printed()).isZero();
+        assertThat(exit).as("%s%s", run.stderr(), run.printed()).isZero();
         assertThat(run.printed())
                 .startsWith("valid   ")
                 .contains("  faults    none\n")
                 .contains("  replicas  not compared: the cluster was not started by this command\n");
-        assertThat(run.said().lines().map(line -> line.substring(8)))
+        assertThat(run.stderr().lines().map(line -> line.substring(8)))
                 .containsExactly("reading all topics", "checking the history");
         assertThat(folder.resolve("report"))
                 .isDirectoryContaining("glob:**/history.jsonl")
@@ -71,14 +71,14 @@ class VerifyExternalClusterTest {
     void theFaultsOptionIsRefused() {
         assertThat(verify("--faults", "kill")).isEqualTo(2);
 
-        assertThat(run.said()).contains("--faults are for a cluster of its own");
+        assertThat(run.stderr()).contains("--faults cannot be combined with --bootstrap-server");
     }
 
     @Test
     void theNodesOptionIsRefused() {
         assertThat(verify("--nodes", "3")).isEqualTo(2);
 
-        assertThat(run.said()).contains("--nodes is for a cluster of its own");
+        assertThat(run.stderr()).contains("--nodes cannot be combined with --bootstrap-server");
     }
 
     private int verify(String... options) {

@@ -36,11 +36,11 @@ class VerifyHistoryTest {
         assertThat(Main.run(lost.writingTo("Broken pipe"), "verify", "history", "-"))
                 .isEqualTo(5);
 
-        assertThat(lost.said()).isEmpty();
+        assertThat(lost.stderr()).isEmpty();
     }
 
     @Test
-    void aValidHistoryIsExitZero() {
+    void aValidHistoryExitsWithZero() {
         TestStdio run = on(VALID);
 
         assertThat(run.run("verify", "history", "-")).isZero();
@@ -49,7 +49,7 @@ class VerifyHistoryTest {
     }
 
     @Test
-    void anInvalidHistoryIsExitFiveAndListsItsAnomalies() {
+    void anInvalidHistoryExitsWithFiveAndListsItsAnomalies() {
         TestStdio run = on(LOST);
 
         assertThat(run.run("verify", "history", "-")).isEqualTo(5);
@@ -97,7 +97,7 @@ class VerifyHistoryTest {
         assertThat(run.run("verify", "history", "-")).isEqualTo(2);
 
         assertThat(run.printed()).isEmpty();
-        assertThat(run.said()).startsWith("raftlog: the history, line 5, column ");
+        assertThat(run.stderr()).startsWith("raftlog: the history, line 5, column ");
     }
 
     @Test
@@ -107,7 +107,7 @@ class VerifyHistoryTest {
 
         assertThat(run.run("verify", "history", "-", "--config", "{\"maxgap\":30}"))
                 .isEqualTo(2);
-        assertThat(run.said()).contains("there is no setting \"maxgap\"; there are max_gap");
+        assertThat(run.stderr()).contains("there is no setting \"maxgap\"; there are max_gap");
     }
 
     private TestStdio on(String input) {

@@ -17,7 +17,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A run in which clients see no anomaly, but a node logs a broken invariant. */
+/** Checks that a run fails if a node logs a broken invariant, even though the clients saw no anomaly. */
 @Slow("a complete verification of one node process")
 class VerifyNodeLogsTest {
     private static final int FIRST_PORT = 22_041;

@@ -27,7 +27,7 @@ class VerifyReportFolderTest {
     void aNonEmptyDirectoryIsAUsageError() {
         assertThat(run.run("verify", "--duration", "1s", "--report", ".")).isEqualTo(2);
 
-        assertThat(run.said())
+        assertThat(run.stderr())
                 .startsWith("raftlog: --report: ")
                 .contains("is not empty: a report needs its own directory");
     }
@@ -39,7 +39,7 @@ class VerifyReportFolderTest {
         assertThat(run.run("verify", "--duration", "1s", "--report", "notes.txt/report"))
                 .isEqualTo(2);
 
-        assertThat(run.said().lines())
+        assertThat(run.stderr().lines())
                 .hasSize(2)
                 .allMatch(line -> line.endsWith("notes.txt is not a directory that can be written"));
     }

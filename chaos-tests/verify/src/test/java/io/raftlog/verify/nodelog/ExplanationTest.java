@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares the explanations with the code that logs. After a renamed logger or a reworded message, an explanation would
- * match nothing, and only a long run with faults would show it.
+ * Checks the explanations against the source code of the log messages. Otherwise a renamed logger or a reworded message
+ * would break an explanation, and only a long run with faults would reveal it.
  */
 class ExplanationTest {
     private static final List<String> NODE_MODULES = List.of("raft-log", "partition-manager", "client-sdk/protocol");
 
-    /** Literal words in a regular expression: not part of an escape such as {@code \S}, nor a file extension. */
+    /** Matches the literal phrases in a regular expression, skipping escapes such as {@code \S} and file extensions. */
     private static final Pattern PHRASE = Pattern.compile("(?<![\\\\.A-Za-z])[A-Za-z][A-Za-z ]{5,}[A-Za-z]");
 
     @Test

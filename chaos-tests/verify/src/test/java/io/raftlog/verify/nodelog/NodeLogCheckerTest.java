@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Classifies log records that nodes wrote in runs with all faults. */
+/** Tests the classification of log records, with examples from real runs with all faults. */
 class NodeLogCheckerTest {
     private static final int NODE = 2;
     private static final Instant FAULT = Instant.parse("2026-11-21T03:41:30Z");
@@ -186,7 +186,7 @@ class NodeLogCheckerTest {
         assertThat(checker().explanation(record)).isEmpty();
     }
 
-    /** The log file has lost its end, including entries that the checkpoint covers. */
+    /** The Raft log file was truncated, and lost entries that the checkpoint covers. */
     @Test
     void damageBelowTheCheckpointIsExplained() {
         LogRecord record = only("""
