@@ -198,7 +198,7 @@ final class BackgroundTasks implements AutoCloseable {
         return admitted;
     }
 
-    /** Returns a future that fails when the cluster has removed this node. */
+    /** Returns a future that completes exceptionally when this node is removed from the cluster. */
     CompletableFuture<Void> removed() {
         return removed;
     }

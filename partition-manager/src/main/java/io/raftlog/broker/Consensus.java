@@ -55,7 +55,7 @@ record Consensus(
         Liveness liveness,
         NodeLevels levels,
         QuorumHandler quorum) {
-    /** @param leadership called when this node becomes and ceases to be the leader of the metadata group */
+    /** @param leadership notified when this node gains or loses leadership of the metadata group */
     static Consensus start(NodeContext node, Storage storage, MetadataLeadership leadership) throws NodeStartException {
         NodeConfig config = node.config();
         LatestMetadata images = node.images();

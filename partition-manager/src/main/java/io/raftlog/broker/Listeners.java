@@ -29,7 +29,7 @@ import java.time.InstantSource;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** Binds a node's ports, or explains why that is not possible. */
+/** Starts the listeners of a node, and turns bind failures into start-up errors with a hint for the operator. */
 final class Listeners {
     /** The node stops reading from a produce stream that has more bytes than this in flight. */
     private static final int IN_FLIGHT_BYTES_PER_STREAM = 8 << 20;
@@ -59,9 +59,10 @@ final class Listeners {
         if (new InetSocketAddress(listen.host(), listen.port()).isUnresolved()) {
             throw new NodeStartException(
                     ErrorCode.CONFIG_BROKEN,
-                    "cannot listen on " + listen + ": this machine knows no host \"" + listen.host() + "\"",
+                    "cannot listen on " + listen + ": unknown host \"" + listen.host() + "\"",
                     "set " + key
-                            + " to an address of this machine, 0.0.0.0 for all of them, or have the name resolved");
+                            + " to an address of this machine, or to 0.0.0.0 for all interfaces, or make the name"
+                            + " resolvable");
         }
     }
 
@@ -102,7 +103,7 @@ final class Listeners {
         }
     }
 
-    /** @param key the configuration key with the address */
+    /** @param key the configuration key that sets {@code listen}, which the hint names */
     static NodeStartException refusal(String what, NodeAddress listen, String key, Exception failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof NewerFormatException || cause instanceof NewerCommandException) {
@@ -126,7 +127,7 @@ final class Listeners {
                 return new NodeStartException(
                         ErrorCode.CONFIG_BROKEN,
                         "cannot listen on " + listen + ": no network interface of this machine has that address",
-                        "set " + key + " to an address of this machine; if it has got another one, see"
+                        "set " + key + " to an address of this machine; if its address has changed, see"
                                 + " docs/operations.md",
                         failure);
             }
@@ -135,7 +136,7 @@ final class Listeners {
                 return new NodeStartException(
                         ErrorCode.ADDRESS_IN_USE,
                         "cannot listen on " + listen + ": " + cause.getMessage(),
-                        "stop what listens there, or set " + key + " to another address of this machine",
+                        "stop the process that listens there, or set " + key + " to another address of this machine",
                         failure);
             }
         }

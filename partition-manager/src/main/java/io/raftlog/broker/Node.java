@@ -33,7 +33,7 @@ public final class Node implements AutoCloseable {
 
     private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(10);
 
-    /** The state of the whole cluster, and the reasons, as a JSON document. */
+    /** The result of a cluster health check. {@code json} is the response body, with the state and its causes. */
     public record ClusterHealth(boolean healthy, String json) {}
 
     private final NodeConfig config;
@@ -99,7 +99,7 @@ public final class Node implements AutoCloseable {
         return stopped.copy();
     }
 
-    /** Why this node halted the last time, if it ever did. */
+    /** Returns the note about this node's most recent halt; empty if the node has never halted. */
     public Optional<HaltNote> haltedBefore() {
         return halts.before();
     }
@@ -108,12 +108,12 @@ public final class Node implements AutoCloseable {
         return config.nodeId();
     }
 
-    /** Where clients reach this node, with the bound port if the configuration has port 0. */
+    /** Returns the address that clients connect to. If port 0 was configured, this is the port that was bound. */
     public NodeAddress address() {
         return serving.address();
     }
 
-    /** Where Kafka clients reach this node; empty if it does not serve them. */
+    /** Returns the address that Kafka clients connect to; empty if this node has no Kafka listener. */
     public Optional<NodeAddress> kafkaAddress() {
         return serving.kafkaAddress();
     }
@@ -128,7 +128,10 @@ public final class Node implements AutoCloseable {
         monitoring.ifPresent(port -> port.serveCluster(check));
     }
 
-    /** Hands leadership over, refuses new requests, then closes everything. A second call waits for the first. */
+    /**
+     * Transfers leadership to other nodes, rejects new requests, and then releases all resources. A concurrent call
+     * blocks until the first call has finished.
+     */
     @Override
     public void close() {
         stop(null);

@@ -17,7 +17,7 @@ import java.util.Optional;
  *
  * @param images this node's copy of the metadata
  * @param clock the cluster time
- * @param notices the sources of the notices in the node's status
+ * @param notices collects the warnings that are reported in the node's status
  * @param monitoring empty without an HTTP listener
  * @param resources closed with the node, in reverse order
  */

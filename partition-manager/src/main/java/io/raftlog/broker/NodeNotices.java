@@ -12,7 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * The sources of the notices in a node's status. Each is queried for every status request.
+ * Collects the notices (warnings for the operator) in a node's status. Every source is queried on each status request.
  *
  * <p>Thread-safe.
  */
@@ -52,7 +52,7 @@ final class NodeNotices {
         return time.truncatedTo(ChronoUnit.SECONDS);
     }
 
-    /** Warns if this node's copy of the metadata no longer follows the metadata group. */
+    /** Warns if this node's copy of the metadata has lagged behind another node's copy for too long. */
     static List<StatusNotice> staleMetadata(int nodeId, MetadataFreshness freshness) {
         return freshness.lag().filter(lag -> lag.age().compareTo(MAX_METADATA_LAG) > 0).stream()
                 .map(lag -> new StatusNotice(
@@ -60,7 +60,7 @@ final class NodeNotices {
                         "node " + nodeId + " knows the metadata up to change " + lag.ownVersion() + "; node "
                                 + lag.node() + " had change " + lag.otherVersion() + " "
                                 + lag.age().toSeconds() + " s ago",
-                        "see what its log says of the metadata group; a restart makes it read the metadata again",
+                        "check the node's log for errors of the metadata group; a restart reloads the metadata",
                         false))
                 .toList();
     }

@@ -15,7 +15,7 @@ final class NodeReadiness {
         return now;
     }
 
-    /** Completes when the node is ready for the first time; fails if it was refused. */
+    /** Completes when the node becomes ready for the first time. Fails if the cluster rejects the node. */
     CompletableFuture<Void> reached() {
         return reached;
     }

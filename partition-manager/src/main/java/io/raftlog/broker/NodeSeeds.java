@@ -14,21 +14,21 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * The threads that receive replica files from other nodes and send them. They are separate from other threads because
- * they wait for the network.
+ * The thread pools that transfer replica files (seeds) between nodes. Transfers have their own pools because they block
+ * on the network.
  *
  * @param receiving a fixed pool, whose size limits how many replicas are received at a time
  */
 public record NodeSeeds(ExecutorService receiving, ExecutorService sending) implements AutoCloseable {
-    private static final int FILLED_AT_A_TIME = 2;
+    private static final int MAX_CONCURRENT_DOWNLOADS = 2;
 
     public static NodeSeeds start() {
         return new NodeSeeds(
-                Executors.newFixedThreadPool(FILLED_AT_A_TIME, DaemonThreads.numbered("raftlog-seeds-in")),
+                Executors.newFixedThreadPool(MAX_CONCURRENT_DOWNLOADS, DaemonThreads.numbered("raftlog-seeds-in")),
                 Executors.newCachedThreadPool(DaemonThreads.numbered("raftlog-seeds-out")));
     }
 
-    /** Returns the means for replicas to receive seeds from the nodes that are registered in the metadata. */
+    /** Returns the context that replicas need to download seeds from the nodes that are registered in the metadata. */
     public PartitionReplica.Seeds from(LatestMetadata images, PeerRoutes routes, SeedSpace room) {
         return new PartitionReplica.Seeds(
                 new GrpcSeedSource(nodeId -> images.latest()

@@ -12,15 +12,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the notices of a node's status. This logger also writes to standard error. Each error code is logged once until
- * it clears, because the numbers in the messages keep changing.
+ * Logs the notices in a node's status; this logger also writes to standard error. Notices are deduplicated by error
+ * code, not by message, because messages contain numbers that keep changing.
  *
  * <p>Confined to one thread.
  */
 final class NoticeLog {
     private static final Logger LOG = LoggerFactory.getLogger(NoticeLog.class);
     /**
-     * A notice is logged at the second poll that sees it, because nodes that start together are briefly unreachable.
+     * A notice is logged only if two consecutive polls see it, because nodes that start together are briefly unable to
+     * reach each other.
      */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 

@@ -23,20 +23,20 @@ import java.util.stream.Stream;
  * is running. Typical causes are an address that only works locally, a changed address, and a firewall. Without this
  * check, such a node would seem to be down.
  *
- * <p>Thread-safe; one thread checks.
+ * <p>Thread-safe. Only one thread runs the checks.
  */
 final class RaftPortCheck {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
-    /** A node that is starting or briefly busy may fail one check. */
+    /** A single failed check is tolerated, because the node may be starting or briefly overloaded. */
     private static final int MIN_FAILURES = 2;
 
     private final RaftMember self;
     private final NodeAddress listen;
     private final Supplier<Collection<RaftMember>> nodes;
     private final BooleanSupplier admitted;
-    private final IntPredicate runs;
+    private final IntPredicate isRunning;
     private final Function<RaftMember, Optional<String>> probe;
-    /** Why a node's port is unreachable, by node. */
+    /** The last connection failure of each unreachable node, by node id. */
     private final Map<Integer, Failure> failures = new ConcurrentSkipListMap<>();
 
     private record Failure(NodeAddress address, String reason, int attempts) {
@@ -50,7 +50,7 @@ final class RaftPortCheck {
      * @param listen where this node listens
      * @param nodes the other nodes, with the addresses of their Raft ports
      * @param admitted whether the cluster has accepted this node; until then, a majority of the nodes may still be down
-     * @param runs tests whether a node is running, judging by its heartbeats, which use its client port
+     * @param isRunning tests whether a node is running, judging by its heartbeats, which use its client port
      * @param probe returns why a node's Raft port is unreachable; empty if it is reachable
      */
     RaftPortCheck(
@@ -58,13 +58,13 @@ final class RaftPortCheck {
             NodeAddress listen,
             Supplier<Collection<RaftMember>> nodes,
             BooleanSupplier admitted,
-            IntPredicate runs,
+            IntPredicate isRunning,
             Function<RaftMember, Optional<String>> probe) {
         this.self = self;
         this.listen = listen;
         this.nodes = nodes;
         this.admitted = admitted;
-        this.runs = runs;
+        this.isRunning = isRunning;
         this.probe = probe;
     }
 
@@ -92,10 +92,10 @@ final class RaftPortCheck {
         Failure own = failures.get(self.nodeId());
         if (own != null && own.attempts >= MIN_FAILURES) {
             notices.add(notice(
-                    "other nodes connect to node " + self.nodeId() + " at " + own + ", and it does not answer there: it"
-                            + " listens on " + listen,
-                    "set raft.listen to an address that the other nodes reach, or leave it out; if the machine has got"
-                            + " another address, see docs/operations.md"));
+                    "other nodes connect to node " + self.nodeId() + " at " + own + ", but that address is"
+                            + " unreachable: the node listens on " + listen,
+                    "set raft.listen to an address that the other nodes can reach, or leave it unset; if the"
+                            + " machine's address has changed, see docs/operations.md"));
         }
         if (admitted.getAsBoolean()) {
             unreachableButRunning().forEach(notices::add);
@@ -111,7 +111,7 @@ final class RaftPortCheck {
     }
 
     private Stream<StatusNotice> unreachableButRunning() {
-        return others().filter(each -> runs.test(each.getKey()))
+        return others().filter(each -> isRunning.test(each.getKey()))
                 .map(each -> notice(
                         "node " + each.getKey() + " runs, but node " + self.nodeId()
                                 + " cannot connect to its Raft port at " + each.getValue(),

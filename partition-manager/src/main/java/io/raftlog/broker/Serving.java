@@ -72,10 +72,13 @@ import org.slf4j.LoggerFactory;
 record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, Optional<NodeAddress> kafkaAddress) {
     private static final Logger LOG = LoggerFactory.getLogger(Serving.class);
     private static final Duration READ_INDEX_TIMEOUT = Duration.ofSeconds(5);
-    /** This timeout is longer than an election usually takes. */
+    /** How long a produce request waits for a partition leader. This is longer than a typical election. */
     private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Clients can connect when this returns. They get retriable errors until {@link #gate} is open. */
+    /**
+     * Starts the handlers and listeners. Clients can connect as soon as this method returns, but receive retriable
+     * errors until {@link #gate} is open.
+     */
     static Serving start(
             NodeContext node, Storage storage, Consensus consensus, LogMaintenance logs, HostedGroups coordinator)
             throws NodeStartException {
@@ -109,7 +112,8 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 commands,
                 transactionGate);
         Handlers handlers = handlers(node, storage, consensus, logs, shared);
-        // Start this listener first: heartbeats carry its address, and port 0 is resolved only by binding.
+        // Start the Kafka listener first: peer heartbeats carry its address, which is known only after binding if the
+        // configured port is 0.
         Optional<NodeAddress> kafkaAddress = config.kafka().isEmpty()
                 ? Optional.empty()
                 : Optional.of(startKafka(config.kafka().get(), node, consensus, handlers, shared));
@@ -276,7 +280,10 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         return address.join();
     }
 
-    /** Every node runs these tasks, because the partitions that it leads need markers. */
+    /**
+     * Starts the tasks that write transaction markers and expire transactions. Every node runs them, because each node
+     * writes the markers of the partitions that it leads.
+     */
     private static TransactionCommands startTransactionTasks(
             NodeContext node, Storage storage, Consensus consensus, HostedGroups coordinator) {
         // Use cluster time, so that one node's clock jump cannot expire all transactions.

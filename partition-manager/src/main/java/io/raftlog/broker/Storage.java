@@ -19,7 +19,7 @@ import java.util.function.Function;
  *
  * <p>Thread-safe.
  *
- * @param halts why the node halted before
+ * @param halts the history of this node's earlier halts
  * @param failStop halts the node after a fatal error
  */
 record Storage(
@@ -31,7 +31,7 @@ record Storage(
         OpenReplicas replicas) {
     private static final int INDEX_INTERVAL_BYTES = 4 << 10;
 
-    /** Opens and locks the directory. A replica opens later, with its Raft group. */
+    /** Opens and locks the data directory. Replicas are opened later, together with their Raft groups. */
     static Storage open(NodeContext node, Function<HaltNotes, FailStop> halting) throws NodeStartException {
         NodeConfig config = node.config();
         DataDirectory directory = node.resources().add(DataDirectory.open(config));

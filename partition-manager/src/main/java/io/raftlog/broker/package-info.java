@@ -1,4 +1,4 @@
-/** The node: constructors connect its configuration, its data directory and its layers. */
+/** Assembles a node from its configuration, data directory and layers, using plain constructor injection. */
 @NullMarked
 package io.raftlog.broker;
 

@@ -20,14 +20,15 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's topic settings that have no effect here. They are accepted with Kafka's ranges, because MirrorMaker and other
- * tools copy them from Kafka topics. Only a value that requests a guarantee which raftlog does not give is refused.
+ * Kafka topic settings that are accepted but have no effect. MirrorMaker and other tools copy them from Kafka topics,
+ * so they are validated against Kafka's ranges. A value is refused only if it requests a guarantee that raftlog does
+ * not provide.
  */
 final class AcceptedConfigs {
     private static final String FLUSHED = "every record is on disk before it is acknowledged";
-    private static final String FILES = "it tunes how Kafka handles its files";
+    private static final String FILES = "it applies only to Kafka's storage engine";
     private static final String NO_TIERS = "there is no remote storage";
-    private static final String THROTTLED = "seed.max.bytes.per.second of a node limits all moves of replicas";
+    private static final String THROTTLED = "replica moves are throttled by the node setting seed.max.bytes.per.second";
     private static final Pattern REPLICA = Pattern.compile("([0-9]+:[0-9]+)?");
     private static final ConfigDef.Validator REPLICAS =
             ConfigDef.LambdaValidator.with(AcceptedConfigs::checkReplicas, () -> "* or PARTITION:NODE,...");
@@ -63,7 +64,7 @@ final class AcceptedConfigs {
 
     private static void ignore(
             String key, ConfigDef.Type type, Object defaultValue, ConfigDef.@Nullable Validator range, String reason) {
-        IGNORED.define(key, type, defaultValue, range, Importance.LOW, "Without effect: " + reason + ".");
+        IGNORED.define(key, type, defaultValue, range, Importance.LOW, "Has no effect: " + reason + ".");
     }
 
     static ConfigDef definitions() {
@@ -74,20 +75,21 @@ final class AcceptedConfigs {
                         majority(3),
                         atLeast(1),
                         Importance.LOW,
-                        "Whatever it says, a record is acknowledged once it is on disk on a majority of the replicas: 2 of 3,"
-                                + " 3 of 5. A value that asks for more of the topic's replicas is refused.")
+                        "Regardless of this setting, a record is acknowledged once it is on disk on a majority of"
+                                + " the replicas: 2 of 3, 3 of 5. A value that requires more replicas than that is"
+                                + " refused.")
                 .define(
                         TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG,
                         BOOLEAN,
                         false,
                         ConfigDef.LambdaValidator.with(AcceptedConfigs::checkNoRemoteStorage, () -> "false"),
                         Importance.LOW,
-                        "Records are on the nodes and nowhere else.");
+                        "Remote storage is not supported.");
     }
 
     private static void checkNoRemoteStorage(String key, Object enabled) {
         if (enabled.equals(true)) {
-            throw new ConfigException(key, enabled, "can only be false: records are on the nodes and nowhere else");
+            throw new ConfigException(key, enabled, "can only be false: remote storage is not supported");
         }
     }
 
@@ -115,9 +117,9 @@ final class AcceptedConfigs {
                 ? Optional.empty()
                 : Optional.of(new Refusal(
                         ErrorCode.INVALID_CONFIG,
-                        TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG + " " + set + " cannot be promised: a record is"
+                        TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG + " " + set + " cannot be guaranteed: a record is"
                                 + " acknowledged once it is on disk on " + majority + " of " + replicationFactor
                                 + " replicas",
-                        "ask for " + majority + " at most, or for more replicas"));
+                        "set it to at most " + majority + ", or use a higher replication factor"));
     }
 }

@@ -29,9 +29,9 @@ final class BatchConfigs {
                         RecordBatch.DEFAULT_MAX_BYTES,
                         atLeast(0),
                         ConfigDef.Importance.MEDIUM,
-                        "Largest record batch, in bytes after compression, that the topic takes. A batch above "
-                                + (RecordBatch.MAX_BYTES >> 20) + " MiB is refused whatever this says. Large batches"
-                                + " delay other partitions' records on the same connections and disks.")
+                        "Largest record batch, in bytes after compression, that the topic accepts. A batch above "
+                                + (RecordBatch.MAX_BYTES >> 20) + " MiB is refused regardless of this setting. Large"
+                                + " batches delay other partitions' records on the same connections and disks.")
                 .define(
                         TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG,
                         ConfigDef.Type.INT,
@@ -40,15 +40,15 @@ final class BatchConfigs {
                         ConfigDef.Importance.LOW,
                         "Largest record in a compressed batch, in bytes before compression. A batch whose records"
                                 + " together have more than " + (RecordBatch.MAX_UNCOMPRESSED_BYTES >> 20)
-                                + " MiB is refused whatever this says.")
+                                + " MiB is refused regardless of this setting.")
                 .define(
                         TopicConfig.COMPRESSION_TYPE_CONFIG,
                         ConfigDef.Type.STRING,
                         PRODUCER,
                         ConfigDef.ValidString.in(UNCOMPRESSED, "zstd", "lz4", "snappy", "gzip", PRODUCER),
                         ConfigDef.Importance.MEDIUM,
-                        "The codec of the stored batches. The partition's leader compresses a batch again if it"
-                                + " arrives with another one. producer: each batch keeps its own.");
+                        "The codec of the stored batches. The partition's leader recompresses a batch that arrives"
+                                + " with a different codec. producer: each batch keeps the producer's codec.");
         defineLevel(
                 definitions,
                 CompressionCodec.GZIP,
@@ -82,7 +82,9 @@ final class BatchConfigs {
         return number(configs, TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG, NO_RECORD_LIMIT);
     }
 
-    /** Empty if each batch keeps its producer's codec. */
+    /**
+     * Returns the codec and level in which the topic stores batches; empty if each batch keeps its producer's codec.
+     */
     static Optional<CodecAndLevel> compression(Map<String, String> configs) {
         String type = configs.getOrDefault(TopicConfig.COMPRESSION_TYPE_CONFIG, PRODUCER)
                 .trim();

@@ -16,18 +16,18 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Nodes and replicas that are being added or removed.
+ * The state of the membership changes in progress: nodes and replicas that are being added or removed.
  *
  * <p>Immutable.
  *
  * @param states the states of the nodes that are not {@link NodeState#ACTIVE}
  * @param reassignments the reassignments in progress, in the order in which they were requested
- * @param departed nodes that are to delete their replica of a partition, and have not yet reported that they did
- * @param blank nodes that got a replica of a new partition, and have not yet reported that it holds entries; only such
- *     a replica may be empty without having lost data
- * @param lostMetadata nodes whose replica of the metadata group is to be removed, each with the data directory in which
- *     it will be rebuilt
- * @param removed nodes that were removed from the cluster, each with its data directory
+ * @param departed by partition, the nodes that must delete their replica and have not yet reported the deletion
+ * @param blank by partition, the nodes whose newly created replica has not yet been reported to hold entries; any other
+ *     empty replica has lost data
+ * @param lostMetadata the nodes that must be removed from the metadata group because their replica is lost, mapped to
+ *     the id of the data directory in which it will be rebuilt
+ * @param removed the nodes that were removed from the cluster, mapped to the id of their data directory
  */
 public record ClusterMembership(
         SortedMap<Integer, NodeState> states,
@@ -61,12 +61,12 @@ public record ClusterMembership(
         return Optional.ofNullable(reassignments.get(partition));
     }
 
-    /** Whether the node is to delete its replica of the partition, which is no longer part of the group. */
+    /** Whether the node has left the partition's Raft group and still has to delete its replica. */
     public boolean hasLeft(PartitionId partition, int nodeId) {
         return departed.getOrDefault(partition, Collections.emptySortedSet()).contains(nodeId);
     }
 
-    /** The replicas on this node that may be empty without having lost anything. */
+    /** Returns the node's replicas that have never held entries. Only these can be empty without data loss. */
     public Set<PartitionId> blankOn(int nodeId) {
         return blank.entrySet().stream()
                 .filter(replicas -> replicas.getValue().contains(nodeId))
@@ -86,7 +86,7 @@ public record ClusterMembership(
                 editor.removed);
     }
 
-    /** Changes a copy. Confined to one call of {@link #with}. */
+    /** A mutable copy of the membership, which is valid only during one call of {@link #with}. */
     static final class Editor {
         private final SortedMap<Integer, NodeState> states;
         private final Map<PartitionId, Reassignment> reassignments;
@@ -136,8 +136,8 @@ public record ClusterMembership(
         }
 
         /**
-         * Records the partition's new replica set. These nodes must not delete their replicas, and no other node's
-         * replica counts as blank any longer.
+         * Records a partition's new replica set. The given nodes are no longer marked as departed, and all other nodes
+         * are no longer marked as blank.
          */
         void keepReplicas(PartitionId partition, List<Integer> nodeIds) {
             nodeIds.forEach(nodeId -> forget(departed, partition, nodeId));
@@ -147,7 +147,7 @@ public record ClusterMembership(
                     .forEach(nodeId -> forget(blank, partition, nodeId));
         }
 
-        /** The partitions of a topic from this number on have no entries yet. */
+        /** Marks the replicas of the topic's partitions from {@code firstPartition} on as blank (without entries). */
         void addBlank(RegisteredTopic topic, int firstPartition) {
             for (int i = firstPartition; i < topic.partitions().size(); i++) {
                 SortedSet<Integer> replicas =
@@ -156,12 +156,15 @@ public record ClusterMembership(
             }
         }
 
-        /** The node's replicas of these partitions hold entries. From now on an empty one has lost data. */
+        /**
+         * Records that the node's replicas of these partitions hold entries. From now on, an empty replica means data
+         * loss.
+         */
         void markWritten(int nodeId, Set<PartitionId> partitions) {
             partitions.forEach(partition -> forget(blank, partition, nodeId));
         }
 
-        /** The node is no longer a member of the partition's group and may delete its replica. */
+        /** Records that the node has left the partition's Raft group and may delete its replica. */
         void leave(PartitionId partition, int nodeId) {
             SortedSet<Integer> left = new TreeSet<>(departed.getOrDefault(partition, Collections.emptySortedSet()));
             left.add(nodeId);
@@ -173,8 +176,8 @@ public record ClusterMembership(
         }
 
         /**
-         * The node's replica of the metadata group is lost. It must be removed from the group before a new one can be
-         * added.
+         * Records that the node's replica of the metadata group is lost. The old replica must be removed from the group
+         * before a new one can be added.
          *
          * @param directoryId the data directory of the new replica
          */
@@ -187,7 +190,9 @@ public record ClusterMembership(
             lostMetadata.remove(nodeId);
         }
 
-        /** Nothing needs tracking for a deleted topic: its tombstone makes all nodes delete their replicas. */
+        /**
+         * Drops all state of a deleted topic. The topic's tombstone is enough to make all nodes delete their replicas.
+         */
         void forgetTopic(UUID topicId) {
             reassignments.keySet().removeIf(partition -> partition.topicId().equals(topicId));
             departed.keySet().removeIf(partition -> partition.topicId().equals(topicId));

@@ -31,7 +31,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Factories for the commands of the metadata group, which {@code metadata.proto} and {@code membership.proto} document.
+ * Factory methods for the commands of the metadata group. The commands are documented in {@code metadata.proto} and
+ * {@code membership.proto}.
  */
 public final class Commands {
     /** The cluster level that introduced transactions. */
@@ -47,7 +48,8 @@ public final class Commands {
         return switch (command.getCommandCase()) {
             case CHANGE_TRANSACTIONS -> TRANSACTIONS_LEVEL;
             case ALTER_GROUP_CONFIGS -> GROUP_CONFIGS_LEVEL;
-            // The level rises by one at a time. Only a new cluster, which has no nodes yet, starts at any level.
+            // The level is raised one step at a time, except in a new cluster without nodes, which may start at any
+            // level.
             case RAISE_LEVEL ->
                 command.getRaiseLevel().getAbleNodesCount() == 0
                         ? 1

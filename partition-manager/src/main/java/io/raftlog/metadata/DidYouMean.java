@@ -16,7 +16,7 @@ public final class DidYouMean {
      * typed name's length.
      */
     public static List<String> closest(String typed, Collection<String> known) {
-        // The cost is quadratic, and a longer text is not a mistyped name.
+        // Skip texts that are too long to be a name, because the edit distance has quadratic cost.
         if (typed.length() > Names.MAX_LENGTH) {
             return List.of();
         }

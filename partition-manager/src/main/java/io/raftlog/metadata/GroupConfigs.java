@@ -10,12 +10,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The settings of single groups, such as {@code consumer.session.timeout.ms}. As in Kafka, they are independent of the
- * group: they can be set before it exists, and stay when it is deleted.
+ * The per-group configuration overrides, such as {@code consumer.session.timeout.ms}. As in Kafka, they can be set
+ * before the group exists, and remain after it is deleted.
  *
  * <p>Immutable.
  *
- * @param byGroup only groups that have at least one setting
+ * @param byGroup the overrides by group id; groups without overrides are absent
  */
 public record GroupConfigs(SortedMap<String, Map<String, String>> byGroup) {
     public static final GroupConfigs NONE = new GroupConfigs(new TreeMap<>());
@@ -35,7 +35,7 @@ public record GroupConfigs(SortedMap<String, Map<String, String>> byGroup) {
                 ? Optional.of(new Refusal(
                         ErrorCode.LIMIT_EXCEEDED,
                         byGroup.size() + " groups have settings, and group \"" + command.getGroupId()
-                                + "\" would be one more than this cluster keeps",
+                                + "\" would exceed the cluster's limit",
                         "delete the settings of unused groups with kafka-configs, or raise group.max.groups on every"
                                 + " node"))
                 : Optional.empty();

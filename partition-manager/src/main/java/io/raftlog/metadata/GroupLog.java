@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The log of consumer groups, as the group coordinator on the metadata group's leader uses it.
+ * The replicated log in which the group coordinator stores its records. It is used on the leader of the metadata group.
  *
  * <p>Thread-safe.
  */

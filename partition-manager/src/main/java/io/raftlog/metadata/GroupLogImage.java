@@ -4,7 +4,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The log of consumer groups at one time, compacted: the last record of each key, without tombstones.
+ * A compacted snapshot of the group log: the last record of each key, without tombstones.
  *
  * <p>Immutable.
  *

@@ -25,7 +25,10 @@ final class GroupLogState {
         image.records().forEach(kept -> records.put(kept.record().key(), kept));
     }
 
-    /** Copies references only; the cost depends on the number of records, not on their size. */
+    /**
+     * Returns a snapshot of the log. Only references are copied, so the cost does not depend on the size of the
+     * records.
+     */
     GroupLogImage image() {
         GroupLogImage.Kept[] kept = records.values().toArray(GroupLogImage.Kept[]::new);
         // Wraps the array without a copy; no other reference to it exists.
@@ -63,7 +66,7 @@ final class GroupLogState {
     }
 
     private void put(GroupLogImage.Kept kept) {
-        // A put alone would keep the old key object, and with it the buffer of the whole entry that contained it.
+        // Remove first, because put() would keep the old key object and so retain its buffer.
         records.remove(kept.record().key());
         records.put(kept.record().key(), kept);
     }
@@ -76,6 +79,6 @@ final class GroupLogState {
     Refusal stale(long staleEpoch) {
         return Refusal.of(
                 ErrorCode.NOT_COORDINATOR,
-                "coordinator epoch " + staleEpoch + " of the consumer groups is over, " + epoch + " has started");
+                "coordinator epoch " + staleEpoch + " is fenced: epoch " + epoch + " has started");
     }
 }

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of the group log. Only the group coordinator knows its content.
+ * A record of the group log. Key and value are opaque to everything but the group coordinator.
  *
  * <p>Immutable: position and content of the buffers must not be changed.
  *

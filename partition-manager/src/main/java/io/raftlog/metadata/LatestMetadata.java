@@ -11,7 +11,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * This node's latest metadata image, and its copy of the transactions, for all readers. The state machine publishes it.
+ * Holds this node's latest metadata image and transaction state. The metadata state machine publishes them, and all
+ * other components read them here.
  *
  * <p>Thread-safe.
  */
@@ -31,12 +32,12 @@ public final class LatestMetadata {
         listeners.add(listener);
     }
 
-    /** A live view, which changes as commands are applied. */
+    /** Returns a live view of the transactions, which changes as commands are applied. */
     public Transactions transactions() {
         return transactions;
     }
 
-    /** Called after each change of transactions, on the apply thread; must not block. */
+    /** Registers a listener for transaction changes. It is called on the apply thread and must not block. */
     public void listenToTransactions(Runnable listener) {
         transactionListeners.add(listener);
     }

@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides commands about replica assignments and the state of nodes.
+ * Applies the commands that change replica assignments and node states.
  *
- * <p>Confined to one decision.
+ * <p>An instance handles a single command.
  */
 final class MembershipRules {
     private final MetadataDraft draft;
@@ -104,8 +104,8 @@ final class MembershipRules {
             return refuse(
                     ErrorCode.CHANGE_IN_PROGRESS,
                     "the replica of " + draft.before().nameOf(partition) + " on node " + inProgress.incoming()
-                            + " is being rebuilt; until that is done there is one copy less",
-                    "see how far it is: raftlog partition list");
+                            + " is being rebuilt; the partition is under-replicated until then",
+                    "see the progress: raftlog partition list");
         }
         if (membership.state(inProgress.outgoing()) != NodeState.ACTIVE) {
             return draft.refused(draining(inProgress.outgoing()));
@@ -123,8 +123,8 @@ final class MembershipRules {
                 return draft.done(); // The replica is already being removed.
             }
             if (step.phase() == Reassignment.Phase.ADDING) {
-                // The partial copy is lost as well. The replica may be a voter already, so it is removed before it is
-                // copied again.
+                // The replica that was being added is lost. It may already be a voter, so it must be removed from the
+                // group before it is copied again.
                 moves.reassign(step.in(step.isRebuild() ? Reassignment.Phase.REMOVING : Reassignment.Phase.REVERTING));
                 return moves.settled();
             }
@@ -133,7 +133,7 @@ final class MembershipRules {
             return refuse(
                     ErrorCode.INVALID_PLACEMENT,
                     "node " + nodeId + " holds no replica of " + draft.before().nameOf(partition),
-                    "see who does: raftlog partition list");
+                    "see the replicas: raftlog partition list");
         }
         if (step != null) {
             return step.isRebuild() && step.involves(nodeId)
@@ -215,7 +215,7 @@ final class MembershipRules {
             return draft.done();
         }
         if (draft.nodes().size() == 1) {
-            return refuse(ErrorCode.INVALID_PLACEMENT, "node " + nodeId + " is the only one", "");
+            return refuse(ErrorCode.INVALID_PLACEMENT, "node " + nodeId + " is the only node", "");
         }
         if (!command.getMoveReplicas() && !moves.isEmpty(nodeId)) {
             return refuse(
@@ -245,15 +245,15 @@ final class MembershipRules {
             return refuse(
                     ErrorCode.INVALID_PLACEMENT,
                     "there is no other node for " + unplaceable.size() + " of the replicas on node " + nodeId
-                            + ", the first of " + draft.before().nameOf(unplaceable.get(0)),
+                            + ", starting with " + draft.before().nameOf(unplaceable.get(0)),
                     "add a node first: raftlog local add, or start a server with a new node.id");
         }
         return moves.settled();
     }
 
     /**
-     * This command raises the metadata version even if it has no effect. Versions are replicated state, so that must
-     * not change.
+     * Records that replicas hold entries. The command increments the metadata version even if it has no effect; all
+     * replicas must agree on the version, so this behavior must be preserved.
      */
     private Decision replicasBegun(ReplicasOfNode replicas) {
         draft.change(it -> it.markWritten(replicas.getNodeId(), PartitionIds.fromProto(replicas.getPartitionsList())));
@@ -272,7 +272,8 @@ final class MembershipRules {
 
     private Decision metadataReplicaRemoved(int nodeId) {
         RegisteredNode node = draft.nodes().get(nodeId);
-        // Until its new directory is accepted, the node must not get replicas or be added again.
+        // Keep the node marked until its new directory is registered, so that it gets no replicas and is not added to
+        // the group again.
         if (node == null || !node.directoryId().equals(membership.lostMetadata().get(nodeId))) {
             return draft.done();
         }
@@ -295,7 +296,7 @@ final class MembershipRules {
     private static Refusal draining(int nodeId) {
         return new Refusal(
                 ErrorCode.INVALID_PLACEMENT,
-                "node " + nodeId + " is to be emptied",
+                "node " + nodeId + " is being drained",
                 "undo that first: raftlog node undrain " + nodeId);
     }
 

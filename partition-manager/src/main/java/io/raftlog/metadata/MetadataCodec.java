@@ -43,7 +43,8 @@ public final class MetadataCodec {
         }
         Command.Builder builder = command.toBuilder();
         if (clusterLevel < 2 && command.hasRegisterNode()) {
-            // Level 1 nodes ignore this field, so a change of it would raise the metadata version only on newer nodes.
+            // Level 1 nodes ignore the replica limit. Clear it, or a changed limit would increment the metadata version
+            // only on newer nodes.
             builder.getRegisterNodeBuilder().clearReplicaLimit();
         }
         int minFormat = Format.METADATA_COMMAND.at(Math.max(1, minLevel));
@@ -73,7 +74,10 @@ public final class MetadataCodec {
         }
     }
 
-    /** Each conversion throws {@link IllegalArgumentException} for an invalid value. */
+    /**
+     * Validates a command by converting its fields; each conversion throws {@link IllegalArgumentException} for an
+     * invalid value.
+     */
     private static void validate(Command command) {
         switch (command.getCommandCase()) {
             case REGISTER_NODE -> fromProto(command.getRegisterNode());

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * A mutable copy of the metadata that is used while a command is decided, so that later rules see the effect of earlier
  * rules. The image that the draft starts from does not change.
  *
- * <p>Each mutating method raises the version by one, even if it has no effect. Versions are replicated state, so this
- * counting must not change.
+ * <p>Each mutating method increments the version, even if it has no effect. All replicas must agree on the version, so
+ * this behavior must be preserved.
  *
- * <p>Confined to one decision.
+ * <p>An instance is used for a single command.
  */
 final class MetadataDraft {
     private final MetadataImage before;
@@ -178,12 +178,12 @@ final class MetadataDraft {
         version++;
     }
 
-    /** Accepts the draft. */
+    /** Returns a decision that applies the draft's changes. */
     Decision done() {
         return replied(new MetadataReply.Done(version));
     }
 
-    /** Accepts the draft, with a specific reply. */
+    /** Returns a decision that applies the draft's changes, with the given reply. */
     Decision replied(MetadataReply reply) {
         MetadataImage next = version == before.version()
                 ? before
@@ -192,7 +192,7 @@ final class MetadataDraft {
         return new Decision(next, reply);
     }
 
-    /** Discards the draft. */
+    /** Returns a decision that refuses the command and discards the draft's changes. */
     Decision refused(Refusal refusal) {
         return new Decision(before, new MetadataReply.Refused(refusal));
     }

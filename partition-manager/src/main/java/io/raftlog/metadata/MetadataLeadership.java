@@ -2,11 +2,12 @@ package io.raftlog.metadata;
 
 /** Notified when this node becomes and ceases to be the leader of the metadata group. The callbacks must not block. */
 public interface MetadataLeadership {
-    /** This node is the leader and has applied all entries of earlier terms. */
+    /** Called when this node has become the leader and has applied all entries of earlier terms. */
     void began(GroupLog groups);
 
     /**
-     * As far as this node knows, it is no longer the leader. May be called without {@link #began}, and more than once.
+     * Called when this node learns that it is no longer the leader. May be called more than once, and without a
+     * preceding {@link #began}.
      */
     void ended();
 

@@ -11,6 +11,6 @@ import java.util.concurrent.CompletableFuture;
  */
 @FunctionalInterface
 public interface MetadataMembers {
-    /** The whole state of another member, see {@link MetadataStateMachine#stateBytes}; empty if it has none yet. */
+    /** Fetches another member's state (see {@link MetadataStateMachine#stateBytes}); empty if it has none yet. */
     CompletableFuture<Optional<ByteBuffer>> stateOf(int nodeId);
 }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The metadata after one entry of its Raft log.
+ * A snapshot of the metadata state at one position of the Raft log.
  *
  * <p>Immutable.
  *

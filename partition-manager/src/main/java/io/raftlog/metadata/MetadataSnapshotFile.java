@@ -35,15 +35,18 @@ public final class MetadataSnapshotFile {
         return directory;
     }
 
-    /** Replaces the snapshot, durably. After a failure the file has either the old or the new one. */
+    /**
+     * Replaces the snapshot atomically and durably. After a failure, the file contains either the old or the new
+     * snapshot.
+     */
     void write(MetadataSnapshot snapshot) throws IOException {
         file.write(Format.METADATA_SNAPSHOT.at(snapshot.image().level()), MetadataSnapshotCodec.encode(snapshot));
     }
 
     /** Writes a snapshot that was received from another member, and marks it as a seed. */
     void writeSeed(MetadataSnapshot snapshot) throws IOException {
-        // The marker is written first, so that the snapshot never exists without it. A marker only applies to a
-        // snapshot with the same position.
+        // Write the seed marker first, so that the snapshot never exists without it. If the snapshot is not written,
+        // the marker is ignored, because its position does not match.
         SeedMarker.write(disk, directory, snapshot.applied());
         write(snapshot);
     }
@@ -53,7 +56,7 @@ public final class MetadataSnapshotFile {
         return SeedMarker.read(disk, directory);
     }
 
-    /** Empty if there is none yet. Throws {@link IOException} if it is damaged. */
+    /** Reads the snapshot; empty if there is none yet. Throws {@link IOException} if the file is damaged. */
     Optional<MetadataSnapshot> read() throws IOException {
         Optional<ByteBuffer> content = file.read();
         if (content.isEmpty()) {

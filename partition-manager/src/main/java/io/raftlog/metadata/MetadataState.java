@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * The metadata of a cluster, the log of its consumer groups, and its transactions. Pure: no files, clock or randomness,
- * so all replicas that apply the same commands have equal state.
+ * The metadata of a cluster, the log of its consumer groups, and its transactions. The class uses no files, clock or
+ * randomness, so all replicas that apply the same commands have equal state.
  *
  * <p>Confined to the apply thread of the metadata group.
  */
@@ -35,7 +35,7 @@ public final class MetadataState {
         this(MetadataImage.EMPTY);
     }
 
-    /** A separate state that starts from the image. */
+    /** Creates an independent state from an image, for example for a dry run. */
     public MetadataState(MetadataImage image) {
         this(image, GroupLogImage.EMPTY);
     }
@@ -66,7 +66,7 @@ public final class MetadataState {
         return groupLog.image();
     }
 
-    /** The transactions. Not part of the image, because they change too often. */
+    /** Returns the transactions. They are not part of the image, because they change too often. */
     Transactions transactions() {
         return transactions;
     }

@@ -58,7 +58,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     /**
      * Starts from the latest snapshot, if there is one.
      *
-     * @param members provide the whole state if the leader has purged entries that this replica lacks
+     * @param members the source of a full snapshot, in case the leader has purged entries that this replica lacks
      */
     public static MetadataStateMachine restore(
             LatestMetadata images, MetadataSnapshotFile file, MetadataMembers members) throws IOException {
@@ -86,7 +86,8 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         this.group = group;
         groupLog = new ReplicatedGroupLog(group, this::groupLogImage);
         if (restored.isPresent()) {
-            // Publish the image first, so that a reader of a transaction also sees the cluster level that allows it.
+            // Publish the image first, so that a thread that sees a transaction also sees the cluster level that
+            // enables transactions.
             images.publish(state.image());
             images.publish(state.transactions());
         }
@@ -110,7 +111,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         if (changed) {
             images.publish(state.image());
         }
-        // Deleting a topic also changes transactions, and their producers may be waiting for that.
+        // Publish on image changes too: deleting a topic can complete transactions that producers are waiting for.
         if (changed || reply instanceof MetadataReply.Transactions) {
             images.publish(state.transactions());
             RaftGroupHandle members = group;
@@ -135,7 +136,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     /** The whole state, encoded as a snapshot. */
     @Override
     public Optional<ByteBuffer> stateBytes() {
-        // Encoded outside the lock: the group log may be large, and must not delay applying.
+        // Encode outside the lock, so that a large group log does not block the apply thread.
         return snapshot().map(MetadataSnapshotCodec::encode);
     }
 

@@ -2,10 +2,10 @@ package io.raftlog.metadata;
 
 /** The state of a registered node. */
 public enum NodeState {
-    /** May hold replicas. */
+    /** The node may hold replicas. */
     ACTIVE,
-    /** Its replicas move to other nodes, and it gets no new ones. It stays in the cluster. */
+    /** The node's replicas are being moved to other nodes, and it gets no new ones. It stays in the cluster. */
     DRAINING,
-    /** As {@link #DRAINING}. Once it holds no replicas it is removed from the cluster. */
+    /** Like {@link #DRAINING}, but the node is removed from the cluster once it holds no replicas. */
     LEAVING
 }

@@ -4,7 +4,7 @@ import io.raftlog.model.PartitionId;
 import java.util.List;
 
 /**
- * A change of a partition's replicas in progress. Several replicas are moved one at a time.
+ * A change of a partition's replicas that is in progress. If several replicas move, they do so one at a time.
  *
  * <pre>
  * a move, from outgoing to incoming:      QUEUED → ADDING → done, or again for the next replica
@@ -16,16 +16,16 @@ import java.util.List;
  * The node whose replica is rebuilt executes WIPING. Every step is idempotent and may be reported twice, so a new
  * leader can continue at any point. Immutable.
  *
- * @param target the nodes that are to hold the partition in the end; the first is the preferred leader
+ * @param target the final replica nodes; the first is the preferred leader
  */
 public record Reassignment(PartitionId partition, List<Integer> target, int incoming, int outgoing, Phase phase) {
-    /** The next step. */
+    /** The step that the reassignment has to execute next. */
     public enum Phase {
-        /** The reassignment waits for its turn: the number of concurrent copies is limited, to save bandwidth. */
+        /** The reassignment is queued, because the number of concurrent copies is limited to save bandwidth. */
         QUEUED,
-        /** The incoming node catches up as a listener, then replaces the outgoing one as a voter. */
+        /** The incoming node catches up as a non-voting member, and then replaces the outgoing node as a voter. */
         ADDING,
-        /** The incoming node is removed from the group again. */
+        /** The move was cancelled, and the incoming node is being removed from the group. */
         REVERTING,
         /** The lost or damaged replica is removed from its group. */
         REMOVING,
@@ -46,7 +46,7 @@ public record Reassignment(PartitionId partition, List<Integer> target, int inco
         return incoming == nodeId || outgoing == nodeId;
     }
 
-    /** Whether records may be copied. The number of such reassignments is limited. */
+    /** Whether this phase may copy records, and so counts against the limit of concurrent copies. */
     boolean isCopying() {
         return phase == Phase.ADDING || phase == Phase.REVERTING;
     }

@@ -14,9 +14,10 @@ import java.util.Optional;
 import java.util.function.ToIntFunction;
 
 /**
- * Plans the moves that balance replicas and preferred leaders across the nodes. After these moves, a new plan is empty.
+ * Plans the moves that balance replicas and preferred leaders across the nodes. The result is stable: planning again
+ * after the moves yields no further moves.
  *
- * <p>Deterministic. Confined to one decision.
+ * <p>Deterministic. An instance is used for a single command.
  */
 final class RebalancePlan {
     private final NavigableSet<Integer> nodes;
@@ -36,7 +37,10 @@ final class RebalancePlan {
         this.placed.values().forEach(nodeIds -> count(nodeIds, 1));
     }
 
-    /** The nodes of a partition after it has left a node; empty if no other node can take it. */
+    /**
+     * Plans to move a partition's replica off the leaving node, and returns the new replica list; empty if no other
+     * node can take the replica.
+     */
     Optional<List<Integer>> without(PartitionId partition, int leaving) {
         List<Integer> current = placed(partition);
         boolean leads = current.get(0) == leaving;
@@ -107,7 +111,7 @@ final class RebalancePlan {
         return nodeIds.stream().map(id -> id == outgoing ? incoming : id).toList();
     }
 
-    /** The nodes ordered by a load; with equal load, the lower id comes first. */
+    /** Returns the nodes sorted by the given load, with ties broken by node id. */
     private List<Integer> by(ToIntFunction<Integer> load, boolean highestFirst) {
         Comparator<Integer> order = Comparator.comparingInt(load);
         return nodes.stream()

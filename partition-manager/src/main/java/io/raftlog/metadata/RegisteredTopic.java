@@ -60,7 +60,7 @@ public record RegisteredTopic(
     }
 
     /**
-     * What the topic requires of a batch that arrives now.
+     * Returns the topic's validation rules for a batch that arrives now.
      *
      * @param earliestMs the lower bound of the current time
      * @param latestMs the upper bound of the current time

@@ -7,13 +7,14 @@ import io.raftlog.protocol.Refusal;
 import java.util.List;
 
 /**
- * Decides the registration of a node: a new one, a restarted one, one with a new data directory, or a removed one.
+ * Applies the registration of a node, which may be new, restarted, previously removed, or have a new data directory.
  *
- * <p>Confined to one decision.
+ * <p>An instance handles a single command.
  */
 final class RegistrationRules {
     /**
-     * Every node is a voter of the metadata group, and more than five voters would slow it down without being safer.
+     * The maximum cluster size. Every node is a voter of the metadata group, and more than five voters would slow it
+     * down for little gain.
      */
     static final int MAX_NODES = 5;
 
@@ -33,7 +34,7 @@ final class RegistrationRules {
             return refuse(
                     ErrorCode.VERSION_TOO_OLD,
                     "the cluster is at level " + level + ", and node " + node.nodeId()
-                            + " runs a version that does not know it",
+                            + " runs a version that does not support it",
                     "install the version that the other nodes run, see raftlog cluster upgrade");
         }
         if (registered != null && !registered.raftAddress().equals(node.raftAddress())) {
@@ -47,7 +48,7 @@ final class RegistrationRules {
             if (other.nodeId() != node.nodeId() && other.raftAddress().equals(node.raftAddress())) {
                 return refuse(
                         ErrorCode.CONFIG_BROKEN,
-                        "Raft address " + node.raftAddress() + " is that of node " + other.nodeId() + " already",
+                        "Raft address " + node.raftAddress() + " is already used by node " + other.nodeId(),
                         "give node " + node.nodeId() + " an address of its own");
             }
         }
@@ -107,13 +108,13 @@ final class RegistrationRules {
         return retryLater(nodeId);
     }
 
-    /** A removed node registers again under its old id. */
+    /** Handles a removed node that registers again with its old id. */
     private Decision rejoin(RegisteredNode node) {
         if (node.directoryId().equals(draft.membership().removed().get(node.nodeId()))) {
             return refuse(
                     ErrorCode.WRONG_DATA_DIRECTORY,
-                    "node " + node.nodeId() + " was removed from the cluster; what is in its data directory is void",
-                    "to have it join again, give it an empty data.dir");
+                    "node " + node.nodeId() + " was removed from the cluster; its data directory is obsolete",
+                    "to rejoin the cluster, start it with an empty data.dir");
         }
         draft.replaceDirectory(node);
         markMetadataLost(node);
@@ -135,7 +136,7 @@ final class RegistrationRules {
                 ErrorCode.NOT_READY,
                 "node " + nodeId + " came back with another data directory; the cluster first makes sure that no Raft"
                         + " group relies on the old one",
-                "wait; see how far it is: raftlog node list")));
+                "wait; see the progress: raftlog node list")));
     }
 
     private Decision refuse(ErrorCode code, String message, String hint) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Moves and rebuilds replicas, in a draft of the metadata.
  *
- * <p>Confined to one decision.
+ * <p>An instance handles a single command.
  */
 final class ReplicaMoves {
     /** The maximum number of reassignments that copy records from or to one node concurrently. */
@@ -35,8 +35,9 @@ final class ReplicaMoves {
     }
 
     /**
-     * Queues the next replica replacement on the way to the target. If only the order of the replicas differs, reorders
-     * them. Target nodes that can no longer receive replicas are skipped: those replicas stay where they are.
+     * Queues the next replica move that brings the partition closer to the target. If only the order of the replicas
+     * differs, they are reordered immediately. Target nodes that are no longer active are skipped, so the replicas
+     * meant for them stay where they are.
      */
     void towards(PartitionId partition, List<Integer> target) {
         List<Integer> current = draft.replicas().getOrDefault(partition, List.of());
@@ -97,7 +98,7 @@ final class ReplicaMoves {
     }
 
     /**
-     * Completes the command with its consequences: queued moves start, and leaving nodes without replicas are removed.
+     * Finishes the command: starts queued moves, removes leaving nodes that hold no replicas, and returns the decision.
      */
     Decision settled() {
         settle();

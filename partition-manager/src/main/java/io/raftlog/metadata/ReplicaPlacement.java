@@ -15,11 +15,11 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Chooses the nodes of new partitions. Among the nodes with free capacity it picks those with the fewest replicas,
- * round-robin in a tie. Of the chosen nodes, the one that is the preferred leader of the fewest partitions becomes the
- * preferred leader.
+ * Assigns the replicas of new partitions to nodes. It picks the nodes with the fewest replicas among those with free
+ * capacity, and breaks ties round-robin. Of these, the node with the fewest preferred leaderships becomes the preferred
+ * leader.
  *
- * <p>Deterministic: the same topics and nodes give the same choice. Confined to one decision.
+ * <p>Deterministic: the same topics and nodes give the same assignment. An instance is used for a single command.
  */
 final class ReplicaPlacement {
     private static final class Load {
@@ -51,8 +51,8 @@ final class ReplicaPlacement {
     }
 
     /**
-     * Places one partition after the other, each with regard to those before it. At least {@code replicationFactor}
-     * nodes must exist.
+     * Assigns partitions one at a time, so that each assignment accounts for the earlier ones. At least
+     * {@code replicationFactor} nodes must exist.
      *
      * @param assignments the nodes that the client has chosen for each partition; empty to choose them here
      */
@@ -69,7 +69,7 @@ final class ReplicaPlacement {
         return placed;
     }
 
-    /** Why one of the chosen nodes cannot hold what was placed on it; empty if all can. */
+    /** Returns a refusal if the assignments so far exceed the capacity of a node. */
     Optional<Refusal> refusal() {
         return chosen.stream()
                 .filter(nodeId -> load(nodeId).replicas > load(nodeId).maxReplicas)
@@ -83,7 +83,7 @@ final class ReplicaPlacement {
                 "node " + nodeId + " would hold " + load.replicas + " replicas, more than " + load.maxReplicas
                         + ": its process may have no more than "
                         + (load.limit.isEmpty() ? "its open files, threads or memory allow" : load.limit),
-                "raise that limit and start the node again, or ask for fewer partitions");
+                "raise that limit and restart the node, or create fewer partitions");
     }
 
     private Load load(int nodeId) {

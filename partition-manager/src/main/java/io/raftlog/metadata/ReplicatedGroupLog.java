@@ -25,7 +25,7 @@ record ReplicatedGroupLog(RaftGroupHandle group, Supplier<GroupLogImage> image) 
         GroupLogImage opened = image.get();
         if (opened.epoch() != epoch || opened.endOffset() != endOffset) {
             throw new CompletionException(
-                    new IllegalStateException("epoch " + opened.epoch() + " followed on " + epoch + " at once"));
+                    new IllegalStateException("epoch " + opened.epoch() + " has already replaced epoch " + epoch));
         }
         return opened;
     }

@@ -6,9 +6,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * How far the timestamps of records may be from the current time when they are appended, as in Kafka's settings of the
- * same names (KIP-937). Retention uses these timestamps: a record with one far in the future would keep its segment
- * until then.
+ * The maximum difference between a record's timestamp and the time of its append, as in Kafka (KIP-937). Retention is
+ * based on record timestamps, so a timestamp far in the future would keep its segment from being deleted.
  *
  * <p>Immutable.
  *
@@ -19,7 +18,7 @@ public record TimestampLimits(long beforeMaxMs, long afterMaxMs) {
     static final TimestampLimits NONE = new TimestampLimits(Long.MAX_VALUE, Long.MAX_VALUE);
 
     /**
-     * Why a topic refuses a record with this timestamp; empty if it accepts it.
+     * Returns a refusal if the timestamp is outside the limits.
      *
      * @param earliestMs the lower bound of the current time
      * @param latestMs the upper bound of the current time
@@ -40,7 +39,7 @@ public record TimestampLimits(long beforeMaxMs, long afterMaxMs) {
                 "a record for topic \"" + topic + "\" has the timestamp " + timestamp + " ("
                         + Instant.ofEpochMilli(timestamp) + "), more than " + limitMs + " ms " + side
                         + " the cluster's time, " + Instant.ofEpochMilli(nowMs),
-                "give milliseconds since 1970, and check the clock of the producer's machine; if the timestamp is right:"
+                "use milliseconds since 1970, and check the clock of the producer's machine; if the timestamp is right:"
                         + " raftlog topic alter " + topic + " --set " + key + "=MS");
     }
 }

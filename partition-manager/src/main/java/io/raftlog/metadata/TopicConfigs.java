@@ -16,9 +16,9 @@ import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * The settings that a topic may have, under Kafka's names: the effective ones and the
- * {@linkplain AcceptedConfigs ignored ones}. They are defined here and not taken from Kafka's jar, because all replicas
- * of the metadata must decide alike whichever jar they have.
+ * The topic settings, with Kafka's names, including the {@linkplain AcceptedConfigs ignored ones}. They are defined
+ * here instead of being taken from Kafka's jar, so that all metadata replicas validate them identically regardless of
+ * the jar's version.
  */
 public final class TopicConfigs {
     /** The values of {@code cleanup.policy}; both can be set. */
@@ -29,7 +29,8 @@ public final class TopicConfigs {
     private static final String CREATE_TIME = "CreateTime";
     private static final String LOG_APPEND_TIME = "LogAppendTime";
     /**
-     * The longest string of Kafka's protocol. A longer value would fail each DescribeConfigs that includes its topic.
+     * The maximum string length in Kafka's protocol. A longer value would break every DescribeConfigs response for its
+     * topic.
      */
     private static final int MAX_VALUE_BYTES = Short.MAX_VALUE;
 
@@ -44,8 +45,8 @@ public final class TopicConfigs {
                     CREATE_TIME,
                     ConfigDef.ValidString.in(CREATE_TIME, LOG_APPEND_TIME),
                     ConfigDef.Importance.MEDIUM,
-                    "CreateTime: records keep the time that their producer gave them. LogAppendTime: the partition's leader"
-                            + " gives all records of a batch the time at which it appends them.")
+                    "CreateTime: records keep the producer's timestamp. LogAppendTime: the partition's leader sets"
+                            + " the timestamp of all records of a batch to the time of the append.")
             .define(
                     TopicConfig.CLEANUP_POLICY_CONFIG,
                     ConfigDef.Type.LIST,
@@ -61,22 +62,22 @@ public final class TopicConfigs {
                     7 * DAY_MS,
                     atLeast(-1),
                     ConfigDef.Importance.MEDIUM,
-                    "How long a record is kept at least, by its timestamp, under cleanup.policy delete. A segment is"
-                            + " deleted once its newest record is older. -1: for ever.")
+                    "Minimum time for which a record is kept, based on its timestamp, under cleanup.policy delete. A"
+                            + " segment is deleted once its newest record is older. -1: for ever.")
             .define(
                     TopicConfig.RETENTION_BYTES_CONFIG,
                     ConfigDef.Type.LONG,
                     -1L,
                     ConfigDef.Importance.MEDIUM,
-                    "How many bytes each partition keeps at least, under cleanup.policy delete. The oldest segments"
-                            + " are deleted while the others still have that many. Negative: no limit.")
+                    "Minimum number of bytes that each partition keeps under cleanup.policy delete. The oldest segments"
+                            + " are deleted as long as the remaining ones reach this size. Negative: no limit.")
             .define(
                     TopicConfig.SEGMENT_BYTES_CONFIG,
                     ConfigDef.Type.INT,
                     128 * MIB,
                     atLeast(MIB),
                     ConfigDef.Importance.MEDIUM,
-                    "Size at which a partition's log starts a new segment file; it does so at 1 GiB at the latest."
+                    "Size at which a partition's log starts a new segment file, capped at 1 GiB."
                             + " Only whole segments are deleted or compacted, never the active one.")
             .define(
                     TopicConfig.SEGMENT_MS_CONFIG,
@@ -84,7 +85,7 @@ public final class TopicConfigs {
                     7 * DAY_MS,
                     atLeast(1),
                     ConfigDef.Importance.MEDIUM,
-                    "Age of its first record at which a segment is closed even if it is not full.")
+                    "A segment is closed when its first record reaches this age, even if it is not full.")
             .define(
                     TopicConfig.DELETE_RETENTION_MS_CONFIG,
                     ConfigDef.Type.LONG,
@@ -113,8 +114,8 @@ public final class TopicConfigs {
                     0.5,
                     between(0, 1),
                     ConfigDef.Importance.MEDIUM,
-                    "A partition is compacted when the share of its bytes that were never part of a compaction is"
-                            + " above this.")
+                    "A partition is compacted when the share of its bytes that have never been compacted exceeds"
+                            + " this ratio.")
             .define(
                     TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG,
                     ConfigDef.Type.LONG,
@@ -139,7 +140,7 @@ public final class TopicConfigs {
         return new ConfigDef(DEFINITIONS);
     }
 
-    /** Why these cannot be a topic's settings; empty if they can. */
+    /** Validates a topic's settings. Returns the first violation, if any. */
     public static Optional<Refusal> check(Map<String, String> configs, int replicationFactor) {
         for (Map.Entry<String, String> config : new TreeMap<>(configs).entrySet()) {
             Optional<Refusal> refusal =
@@ -196,7 +197,7 @@ public final class TopicConfigs {
 
     static TimestampLimits timestampLimits(Map<String, String> configs) {
         if (hasLogAppendTime(configs)) {
-            return TimestampLimits.NONE; // The producer's times are not used.
+            return TimestampLimits.NONE; // The producer's timestamps are overwritten.
         }
         return new TimestampLimits(
                 number(configs, TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG, Long.MAX_VALUE),
@@ -221,7 +222,7 @@ public final class TopicConfigs {
         return (List<?>) ConfigDef.parseType(key, configs.getOrDefault(key, DELETE), ConfigDef.Type.LIST);
     }
 
-    /** All settings of a topic, each with its type in {@link #definitions}. */
+    /** Parses a topic's settings into typed values, including the defaults. */
     public static Map<String, Object> values(Map<String, String> set) {
         return DEFINITIONS.parse(set);
     }

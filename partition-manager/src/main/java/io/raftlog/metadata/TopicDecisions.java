@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Decides commands that create, alter and delete topics.
+ * Applies the commands that create, alter and delete topics.
  *
- * <p>Confined to one decision.
+ * <p>An instance handles a single command.
  */
 final class TopicDecisions {
     private final MetadataDraft draft;
@@ -31,7 +31,7 @@ final class TopicDecisions {
             return draft.refused(TopicRules.unknownTopicId(topicId));
         }
         if (draft.topic(topicId).isPresent()) {
-            return draft.done(); // A retry after a lost reply.
+            return draft.done(); // The command is a retry.
         }
         if (!PartitionId.toTopicId(topicId).equals(topicId)) {
             return draft.refused(Refusal.of(ErrorCode.INVALID_REQUEST, topicId + " cannot be a topic's id"));

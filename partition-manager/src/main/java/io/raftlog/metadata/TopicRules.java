@@ -12,22 +12,28 @@ import java.util.UUID;
 
 /** Rules for names and sizes of topics. */
 public final class TopicRules {
-    /** Partitions that one command may add, as in Kafka. The total is limited only by the capacity of the nodes. */
+    /**
+     * The maximum number of partitions that one command may add, as in Kafka. The total is limited only by the capacity
+     * of the nodes.
+     */
     public static final int MAX_NEW_PARTITIONS = 10_000;
 
     private static final Set<Integer> REPLICATION_FACTORS = Set.of(1, 3, 5);
-    /** Kafka's internal topics. Tools would mistake a topic of such a name for the state of groups or transactions. */
+    /**
+     * The names of Kafka's internal topics. They are reserved, because tools would interpret such a topic as group or
+     * transaction state.
+     */
     private static final Set<String> RESERVED_NAMES =
             Set.of("__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata");
 
     private TopicRules() {}
 
-    /** Why a new topic cannot have this name; empty if it can. */
+    /** Returns a refusal if the name is reserved, invalid or already in use. */
     public static Optional<Refusal> checkNewName(String name, MetadataImage image) {
         if (RESERVED_NAMES.contains(name)) {
             return Optional.of(new Refusal(
                     ErrorCode.INVALID_REQUEST,
-                    "the name " + name + " is reserved: it is that of an internal topic of Kafka",
+                    "the name " + name + " is reserved for an internal topic of Kafka",
                     "choose another name"));
         } else if (image.topic(name).isPresent()) {
             return Optional.of(new Refusal(
@@ -40,21 +46,20 @@ public final class TopicRules {
 
     static Optional<Refusal> checkNewPartitions(int count) {
         if (count < 1) {
-            return Optional.of(Refusal.of(ErrorCode.INVALID_PARTITION_COUNT, count + " partitions are fewer than 1"));
+            return Optional.of(Refusal.of(ErrorCode.INVALID_PARTITION_COUNT, "the partition count " + count + " is less than 1"));
         } else if (count > MAX_NEW_PARTITIONS) {
             return Optional.of(new Refusal(
                     ErrorCode.LIMIT_EXCEEDED,
-                    count + " new partitions are more than " + MAX_NEW_PARTITIONS,
+                    count + " new partitions exceed the limit of " + MAX_NEW_PARTITIONS,
                     "add them in several steps"));
         }
         return Optional.empty();
     }
 
     /**
-     * Maps the replication factor that a Kafka client requests to an odd number. An even number tolerates no more
-     * failures than the odd number below it, and with two replicas the loss of either node would stop the topic. So 2
-     * and 4 are rounded up if there are enough nodes. Otherwise 2 becomes 1 instead of being refused, because 2 is the
-     * default of many tools.
+     * Rounds the replication factor that a Kafka client requests to an odd number, because an even quorum adds no fault
+     * tolerance. Factors 2 and 4 are rounded up if there are enough nodes. Otherwise, 2 is rounded down to 1 instead of
+     * being refused, because it is the default of many tools.
      */
     public static int oddReplicationFactor(int requested, int nodes) {
         if ((requested == 2 || requested == 4) && nodes > requested) {
@@ -64,7 +69,7 @@ public final class TopicRules {
     }
 
     /**
-     * Why new partitions cannot be on these nodes; empty if they can.
+     * Validates the manual replica assignments of new partitions. Returns the first violation, if any.
      *
      * @param assignments the nodes of each partition
      */
@@ -79,13 +84,13 @@ public final class TopicRules {
             if (nodes.isEmpty() || Set.copyOf(nodes).size() != nodes.size() || !activeNodes.containsAll(nodes)) {
                 return Optional.of(new Refusal(
                         ErrorCode.INVALID_PLACEMENT,
-                        nodes + " are not different nodes that take replicas",
+                        nodes + " is not a list of distinct, active nodes",
                         "choose among " + new TreeSet<>(activeNodes)));
             } else if (nodes.size() != assignments.get(0).size()
                     || oddReplicationFactor(nodes.size(), activeNodes.size()) != replicationFactor) {
                 return Optional.of(Refusal.of(
                         ErrorCode.INVALID_PLACEMENT,
-                        nodes + " are not as many nodes as the topic's other partitions have"));
+                        nodes + " does not have the same number of replicas as the topic's other partitions"));
             }
         }
         return Optional.empty();
@@ -103,7 +108,7 @@ public final class TopicRules {
                     ErrorCode.INVALID_REPLICATION_FACTOR,
                     "replication factor " + replicationFactor + " is more than the " + nodes
                             + " nodes that have registered",
-                    "start more nodes, or ask for " + (nodes >= 3 ? 3 : 1)));
+                    "start more nodes, or use replication factor " + (nodes >= 3 ? 3 : 1)));
         }
         return Optional.empty();
     }

@@ -5,8 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Deduplicates transaction commands by sender and sequence number. A command without a reply is proposed again, and its
- * first copy may arrive after the producer has begun its next transaction.
+ * Deduplicates transaction commands by sender and sequence number. A command is retried if its reply is lost, and a
+ * delayed duplicate could otherwise affect the producer's next transaction.
  *
  * <p>Confined to the apply thread of the metadata group.
  */
@@ -14,7 +14,7 @@ final class TransactionSenders {
     /** The number of senders that are remembered. A node is a new sender after each restart. */
     private static final int MAX_SENDERS = 50;
 
-    /** The highest sequence number of each sender, the least recently seen sender first. */
+    /** The highest sequence number of each sender, in least-recently-used order. */
     private final Map<Long, Long> last;
 
     TransactionSenders(Map<Long, Long> last) {
@@ -32,7 +32,7 @@ final class TransactionSenders {
         return command.getNumber() > before;
     }
 
-    /** A copy in eviction order, which a snapshot must preserve. */
+    /** Returns a copy of the sequence numbers in eviction order. A snapshot must preserve this order. */
     Map<Long, Long> all() {
         return new LinkedHashMap<>(last);
     }

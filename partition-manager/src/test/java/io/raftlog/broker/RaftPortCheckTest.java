@@ -36,8 +36,8 @@ class RaftPortCheckTest {
 
         assertThat(messages())
                 .containsExactly(
-                        "other nodes connect to node 1 at rl1:9501 (Connection refused), and it does not answer"
-                                + " there: it listens on 127.0.0.1:9501");
+                        "other nodes connect to node 1 at rl1:9501 (Connection refused), but that address is"
+                                + " unreachable: the node listens on 127.0.0.1:9501");
         assertThat(check.notices())
                 .allSatisfy(notice -> assertThat(notice.hint()).contains("set raft.listen"));
     }

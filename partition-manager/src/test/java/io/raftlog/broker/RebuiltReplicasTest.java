@@ -148,7 +148,7 @@ class RebuiltReplicasTest {
                             assertThat(notice.getCode()).isEqualTo(ErrorCode.REPLICA_QUARANTINED.id());
                             assertThat(notice.getMessage())
                                     .contains("the replica of orders/0 on node 3 is quarantined")
-                                    .contains("as soon as the others are a majority");
+                                    .contains("as soon as the other replicas form a quorum");
                         }));
         nodes.start();
 

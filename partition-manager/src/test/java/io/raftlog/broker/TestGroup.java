@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.v1.AwaitGroupNewsRequest;
-import io.raftlog.protocol.v1.AwaitGroupNewsResponse;
+import io.raftlog.protocol.v1.AwaitAssignmentChangeRequest;
+import io.raftlog.protocol.v1.AwaitAssignmentChangeResponse;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
 import io.raftlog.protocol.v1.CommitOffsetsResponse;
 import io.raftlog.protocol.v1.DescribeGroupRequest;
@@ -211,13 +211,13 @@ final class TestGroup {
 
         /** Waits until the member's next heartbeat would change its assignment. */
         boolean awaitAssignmentChange(Duration maxWait) {
-            AwaitGroupNewsRequest request = AwaitGroupNewsRequest.newBuilder()
+            AwaitAssignmentChangeRequest request = AwaitAssignmentChangeRequest.newBuilder()
                     .setGroupId(groupId)
                     .setMemberId(id)
                     .setMaxWaitMs((int) maxWait.toMillis())
                     .build();
-            return call(stub -> stub.awaitGroupNews(request), AwaitGroupNewsResponse::getError)
-                    .getNews();
+            return call(stub -> stub.awaitAssignmentChange(request), AwaitAssignmentChangeResponse::getError)
+                    .getChanged();
         }
 
         /** The numbers of the partitions that this member owns. */

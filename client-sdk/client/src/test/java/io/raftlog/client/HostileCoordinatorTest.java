@@ -11,7 +11,7 @@ import io.raftlog.client.fake.ModelCoordinator;
 import io.raftlog.client.fake.Nonsense;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.protocol.v1.AwaitGroupNewsResponse;
+import io.raftlog.protocol.v1.AwaitAssignmentChangeResponse;
 import io.raftlog.protocol.v1.CommitOffsetsResponse;
 import io.raftlog.protocol.v1.FetchOffsetsResponse;
 import io.raftlog.protocol.v1.GetMetadataResponse;
@@ -43,7 +43,7 @@ class HostileCoordinatorTest {
     private static final TopicPartition FIRST = new TopicPartition("orders", 0);
     private static final Set<Class<?>> ABOUT_GROUPS = Set.of(
             GroupHeartbeatResponse.class,
-            AwaitGroupNewsResponse.class,
+            AwaitAssignmentChangeResponse.class,
             CommitOffsetsResponse.class,
             FetchOffsetsResponse.class,
             GetMetadataResponse.class);

@@ -13,7 +13,7 @@ import io.raftlog.client.fake.ModelCoordinator;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.v1.AwaitGroupNewsResponse;
+import io.raftlog.protocol.v1.AwaitAssignmentChangeResponse;
 import io.raftlog.protocol.v1.CommitOffsetsResponse;
 import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.FetchOffsetsResponse;
@@ -99,8 +99,8 @@ class MisledMemberTest {
     /** Changes the responses to successful heartbeats, and makes long polls report no change. */
     private void misleadWithHeartbeats(UnaryOperator<GroupHeartbeatResponse.Builder> change) {
         cluster.onResponse(response -> {
-            if (response instanceof AwaitGroupNewsResponse poll) {
-                return poll.toBuilder().setNews(false).build();
+            if (response instanceof AwaitAssignmentChangeResponse poll) {
+                return poll.toBuilder().setChanged(false).build();
             }
             return response instanceof GroupHeartbeatResponse heartbeat && !heartbeat.hasError()
                     ? change.apply(heartbeat.toBuilder()).build()

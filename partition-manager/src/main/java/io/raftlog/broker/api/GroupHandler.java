@@ -15,8 +15,8 @@ import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
-import io.raftlog.protocol.v1.AwaitGroupNewsRequest;
-import io.raftlog.protocol.v1.AwaitGroupNewsResponse;
+import io.raftlog.protocol.v1.AwaitAssignmentChangeRequest;
+import io.raftlog.protocol.v1.AwaitAssignmentChangeResponse;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
 import io.raftlog.protocol.v1.CommitOffsetsResponse;
 import io.raftlog.protocol.v1.DeleteGroupRequest;
@@ -153,14 +153,14 @@ public final class GroupHandler {
                 "it joins again with its next poll; if its records take that long, give it a longer progressTimeout");
     }
 
-    public CompletableFuture<AwaitGroupNewsResponse> awaitAssignmentChange(AwaitGroupNewsRequest request) {
+    public CompletableFuture<AwaitAssignmentChangeResponse> awaitAssignmentChange(AwaitAssignmentChangeRequest request) {
         UUID memberId = Protos.uuid("member_id", request.getMemberId());
         Duration timeout = Duration.ofMillis(Math.max(0, Math.min(MAX_WAIT_MS, request.getMaxWaitMs())));
         return atCoordinator(
                         request.getGroupId(),
                         () -> coordinator.awaitAssignmentChange(request.getGroupId(), memberId, timeout))
                 .thenApply(changed ->
-                        AwaitGroupNewsResponse.newBuilder().setNews(changed).build());
+                        AwaitAssignmentChangeResponse.newBuilder().setChanged(changed).build());
     }
 
     public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request) {

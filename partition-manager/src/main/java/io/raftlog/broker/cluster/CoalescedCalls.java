@@ -25,7 +25,7 @@ final class CoalescedCalls {
         this.minInterval = minInterval;
     }
 
-    /** Completes with the next execution that starts. */
+    /** Returns a future for the result of the next execution that starts after this call. */
     CompletableFuture<Void> next() {
         CompletableFuture<Void> result;
         synchronized (this) {

@@ -64,7 +64,10 @@ public final class MetadataAccess {
         return group.leaderId();
     }
 
-    /** An image with everything that was committed before this call. Concurrent callers share one barrier entry. */
+    /**
+     * Returns an image that includes every change committed before this call. Concurrent callers share one barrier
+     * entry in the Raft log.
+     */
     public CompletableFuture<MetadataImage> freshImage() {
         return freshImage("nothing was changed, and");
     }
@@ -81,7 +84,10 @@ public final class MetadataAccess {
                         executor);
     }
 
-    /** This node's image if it has all these topics. Otherwise a fresh image, if the metadata group can be reached. */
+    /**
+     * Returns the local image if it contains all the given topics, and a fresh image otherwise. Falls back to the local
+     * image if the metadata group is unavailable.
+     */
     public CompletableFuture<MetadataImage> imageWith(Collection<String> topics) {
         MetadataImage image = image();
         return image.topics().keySet().containsAll(topics)
@@ -89,7 +95,10 @@ public final class MetadataAccess {
                 : freshImage().exceptionally(failure -> image());
     }
 
-    /** Finds a topic by name. It is reported as unknown only if a fresh image lacks it, too. */
+    /**
+     * Finds a topic by name. If the local image does not contain the topic, a fresh image is checked before the topic
+     * is reported as unknown.
+     */
     public CompletableFuture<RegisteredTopic> topic(String name) {
         return topic(
                 "topic \"" + name + "\"",
@@ -168,17 +177,20 @@ public final class MetadataAccess {
                 : CompletableFuture.failedFuture(new IllegalStateException("unexpected reply to a command: " + reply));
     }
 
-    /** Only a rejected proposal is known to have had no effect, so only then may clients retry. */
+    /**
+     * Maps a failed proposal to an error. The error is retriable only if the proposal was rejected, because the outcome
+     * of any other failure is unknown.
+     */
     private static RequestException unavailable(String prefix, Throwable failure) {
         Throwable cause = Futures.cause(failure);
         return cause instanceof ProposalRejectedException
                 ? new RequestException(
                         ErrorCode.NOT_READY,
-                        "the metadata group takes no proposals at the moment: " + cause.getMessage(),
+                        "the metadata group is not accepting proposals: " + cause.getMessage(),
                         "try again shortly")
                 : new RequestException(
                         ErrorCode.METADATA_UNAVAILABLE,
-                        prefix + " the metadata group did not answer in time: " + cause,
+                        prefix + " the metadata group did not respond in time: " + cause,
                         HEALTH_HINT);
     }
 }

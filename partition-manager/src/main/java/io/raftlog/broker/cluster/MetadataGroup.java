@@ -15,11 +15,11 @@ public interface MetadataGroup {
     Duration TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * Proposes a command until it gets a reply or times out. After any failure except {@link
-     * io.raftlog.raft.ProposalRejectedException} the outcome is unknown.
+     * Proposes a command, and retries until a reply arrives or the timeout expires. After any failure except
+     * {@link io.raftlog.raft.ProposalRejectedException}, the command may or may not have been applied.
      */
     CompletableFuture<MetadataReply> propose(Command command);
 
-    /** The id of the leader's node; 0 if unknown. */
+    /** Returns the node id of the leader, or 0 if the leader is unknown. */
     int leaderId();
 }

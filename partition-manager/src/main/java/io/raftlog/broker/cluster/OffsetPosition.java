@@ -3,12 +3,12 @@ package io.raftlog.broker.cluster;
 import io.raftlog.partition.Isolation;
 
 /**
- * A position in a partition whose offset is to be found.
+ * A logical position in a partition, such as the log start or a timestamp, that can be resolved to an offset.
  *
  * <p>Immutable.
  */
 public sealed interface OffsetPosition {
-    /** The first offset that is still kept. */
+    /** The log start offset. */
     record Earliest() implements OffsetPosition {}
 
     /** The end offset. It includes every append that was acknowledged before the request. */
@@ -17,13 +17,13 @@ public sealed interface OffsetPosition {
     /** The last stable offset, which bounds read_committed consumers. */
     record LastStable() implements OffsetPosition {}
 
-    /** The first record with this timestamp or a later one, if a reader with this isolation can reach it. */
+    /** The first record whose timestamp is at least {@code timestampMs}, if it is visible at the isolation level. */
     record AtTime(long timestampMs, Isolation isolation) implements OffsetPosition {
         public AtTime(long timestampMs) {
             this(timestampMs, Isolation.READ_UNCOMMITTED);
         }
     }
 
-    /** The first record with the largest timestamp, if a reader with this isolation can reach it. */
+    /** The first record with the largest timestamp, if it is visible at the isolation level. */
     record LargestTimestamp(Isolation isolation) implements OffsetPosition {}
 }

@@ -17,12 +17,13 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Says which node leads a partition, and waits for leaders. All metadata responses and redirects use this one rule.
+ * Determines which node leads a partition, and lets requests wait for a leader. All metadata responses and redirects
+ * use this class, so that they agree.
  *
  * <p>Thread-safe.
  */
 public final class PartitionLeaders {
-    /** Waits have to poll, because neither heartbeats nor the failure detector raise events. */
+    /** Waiting for a leader is done by polling, because neither heartbeats nor the failure detector raise events. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     private final int nodeId;
@@ -33,7 +34,7 @@ public final class PartitionLeaders {
     private final Executor executor;
     private final LongSupplier nanoTime;
 
-    /** @param executor evaluates the conditions of waits */
+    /** @param executor runs the repeated checks of {@code await} */
     public PartitionLeaders(
             int nodeId,
             LocalPartitions partitions,
@@ -52,7 +53,8 @@ public final class PartitionLeaders {
     }
 
     /**
-     * The leader to send clients to, from the local replica or from heartbeats, whichever has the higher epoch.
+     * Returns the leader that clients should use. The local replica and the peer heartbeats may each report a leader;
+     * the one with the higher epoch wins.
      *
      * @return empty during an election, if the leader is suspected, or if this node leads but is not writable yet
      */
@@ -69,7 +71,7 @@ public final class PartitionLeaders {
     }
 
     /**
-     * Waits for a condition on leaders. The first check runs on the calling thread.
+     * Polls a condition about partition leaders until it holds. The first check runs on the calling thread.
      *
      * @return true once the condition holds, false after the timeout
      */
@@ -77,7 +79,10 @@ public final class PartitionLeaders {
         return new Wait(condition, CompletableFuture::new, timeout).start();
     }
 
-    /** As {@link #await(Supplier, Duration)}, and also checks as soon as the local replica sees a new leader. */
+    /**
+     * Like {@link #await(Supplier, Duration)}, but also checks the condition whenever the local replica sees a leader
+     * change.
+     */
     public CompletableFuture<Boolean> await(LocalPartition partition, BooleanSupplier condition, Duration timeout) {
         return new Wait(
                         () -> CompletableFuture.completedFuture(condition.getAsBoolean()),

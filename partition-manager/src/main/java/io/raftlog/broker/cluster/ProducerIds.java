@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Allocates producer ids from blocks that the metadata group assigns to this node. The rest of a block is lost when the
- * node stops.
+ * Allocates producer ids from blocks that the metadata group assigns to this node. The unused ids of a block are lost
+ * when the node stops.
  *
  * <p>Thread-safe.
  */
@@ -28,7 +28,10 @@ public final class ProducerIds {
         this.metadata = metadata;
     }
 
-    /** An id that is never allocated twice. Fails with a {@code RequestException} if no block can be obtained. */
+    /**
+     * Returns a producer id that is unique in the cluster. Fails with a {@code RequestException} if no block can be
+     * obtained.
+     */
     public CompletableFuture<Long> next() {
         CompletableFuture<Void> block;
         boolean first;

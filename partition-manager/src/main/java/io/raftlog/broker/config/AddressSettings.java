@@ -91,8 +91,8 @@ final class AddressSettings {
     }
 
     /**
-     * The bind host for an advertised address. A host name binds all interfaces, because a machine often resolves its
-     * own name to loopback, and its IP address may change.
+     * Returns the host to bind for an advertised address. For a host name, all interfaces are bound, because a machine
+     * often resolves its own name to loopback, and its IP address may change.
      */
     private static String bindHost(NodeAddress address) {
         return NUMERIC.matcher(address.host()).matches()
@@ -102,7 +102,7 @@ final class AddressSettings {
     }
 
     /**
-     * Returns the advertised address, or throws if others cannot connect to it.
+     * Returns the advertised address, or throws if it is not reachable from other machines.
      *
      * @param advertised the key that the error advises to set
      * @param key the key that the address came from

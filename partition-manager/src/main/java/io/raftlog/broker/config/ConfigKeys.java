@@ -100,7 +100,7 @@ public final class ConfigKeys {
                     "The one to five nodes that found the cluster and vote in its metadata group, with the addresses of"
                             + " their Raft ports: 1@10.0.0.1:9501,2@10.0.0.2:9501,3@10.0.0.3:9501. The same on all"
                             + " nodes, and fixed by the first start. A node that is not among them joins them when it"
-                            + " starts; for such a node, any of the cluster's nodes will do.")
+                            + " starts; such a node may list any of the cluster's nodes.")
             .define(
                     LISTEN,
                     STRING,
@@ -108,7 +108,8 @@ public final class ConfigKeys {
                     ConfigRules.listenAddressOrNone(),
                     HIGH,
                     "Address on which this node serves clients, 0.0.0.0 for every interface. Empty: port 9401 on the"
-                            + " host that cluster.nodes has for this node, or on every interface if that is a name.")
+                            + " host that cluster.nodes has for this node, or on every interface if that is a host"
+                            + " name.")
             .define(
                     ADVERTISED,
                     STRING,
@@ -123,8 +124,8 @@ public final class ConfigKeys {
                     "",
                     ConfigRules.listenAddressOrNone(),
                     HIGH,
-                    "Address on which this node serves Kafka's clients, 0.0.0.0 for every interface. Empty: it does not"
-                            + " serve them.")
+                    "Address on which this node serves Kafka's clients, 0.0.0.0 for every interface. Empty: no Kafka"
+                            + " listener.")
             .define(
                     KAFKA_ADVERTISED,
                     STRING,
@@ -147,7 +148,7 @@ public final class ConfigKeys {
                     ConfigRules.listenAddressOrNone(),
                     HIGH,
                     "Address on which this node serves health checks and Prometheus metrics: 127.0.0.1:9480."
-                            + " Callers are not authenticated; they can read, and change nothing. Empty: neither.")
+                            + " Callers are not authenticated and have read-only access. Empty: no HTTP listener.")
             .define(
                     RAFT_LISTEN,
                     STRING,
@@ -155,8 +156,8 @@ public final class ConfigKeys {
                     ConfigRules.fixedListenAddressOrNone(),
                     HIGH,
                     "Address on which this node serves the other nodes. No other host should be able to reach it:"
-                            + " callers are not authenticated. Empty: the one that cluster.nodes has for this node, or"
-                            + " its port on every interface if that has a name.")
+                            + " callers are not authenticated. Empty: this node's address in cluster.nodes, or its"
+                            + " port on every interface if that address is a host name.")
             .define(
                     RAFT_ADVERTISED,
                     STRING,
@@ -164,7 +165,7 @@ public final class ConfigKeys {
                     ConfigRules.dialableAddressOrNone(),
                     MEDIUM,
                     "Address at which the other nodes reach this node's Raft port. Empty: the one in cluster.nodes,"
-                            + " or else raft.listen. A node in cluster.nodes cannot have another one.")
+                            + " or else raft.listen. For a node in cluster.nodes, it must match the address there.")
             .define(
                     PEER_ROUTES,
                     STRING,
@@ -221,7 +222,7 @@ public final class ConfigKeys {
                     between(0, 1024L * MIB),
                     LOW,
                     "How much of a partition's Raft log is kept for replicas that lag or are offline. A replica that"
-                            + " lags further, or lacks records that are deleted by now, receives whole files"
+                            + " lags further, or needs records that have been deleted, receives whole files"
                             + " instead.")
             .defineInternal(
                     CHECKPOINT_INTERVAL_MS,
@@ -237,9 +238,9 @@ public final class ConfigKeys {
                     0L,
                     between(0, 1024L * 1024 * MIB),
                     MEDIUM,
-                    "Free space on the disk of data.dir below which this node refuses new records (STORAGE_FULL), hands"
-                            + " leadership to nodes with more, and still serves reads. 0: a twentieth of the disk, 32 MiB"
-                            + " at least and 1 GiB at most.")
+                    "Free space on the disk of data.dir below which this node refuses new records (STORAGE_FULL),"
+                            + " transfers leadership to nodes with more space, and still serves reads. 0: 5% of the"
+                            + " disk, at least 32 MiB and at most 1 GiB.")
             .defineInternal(
                     DISK_BALLAST_BYTES,
                     LONG,
@@ -276,7 +277,7 @@ public final class ConfigKeys {
                     86_400_000L,
                     between(0, 31_536_000_000L),
                     LOW,
-                    "How often this node reads its replicas again to find damage by the disk. It also does so once"
+                    "How often this node rereads its replicas to detect disk corruption. It also does so once"
                             + " after each start. A damaged replica is rebuilt from the other nodes. 0: never.")
             .define(
                     PRODUCER_ID_EXPIRATION_MS,
@@ -284,8 +285,8 @@ public final class ConfigKeys {
                     86_400_000L,
                     between(Sequences.REMEMBERED_FOR.toMillis(), 31_536_000_000L),
                     LOW,
-                    "How long a partition remembers the sequence numbers of an idle producer, at least: a batch sent"
-                            + " again within this time is recognised as a duplicate. In a partition with more than"
+                    "Minimum time for which a partition keeps the sequence numbers of an idle producer: a batch"
+                            + " retried within this time is recognised as a duplicate. In a partition with more than"
                             + " 8192 producers, idle ones expire after 15 minutes. The same on all nodes.")
             .define(
                     PARTITION_MAX_PRODUCERS,
@@ -302,25 +303,26 @@ public final class ConfigKeys {
                     604_800_000,
                     between(1, Integer.MAX_VALUE),
                     LOW,
-                    "How long an unused transactional id is remembered. Flink restores a savepoint only while the ids in it are."
-                            + " The same on all nodes.")
+                    "Time after which an unused transactional id expires. Flink cannot restore a savepoint whose ids"
+                            + " have expired. The same on all nodes.")
             .define(
                     TRANSACTIONAL_IDS_MAX_BYTES,
                     LONG,
                     64L * MIB,
                     between(MIB, 1024L * MIB),
                     LOW,
-                    "Heap for transactional ids, about 300 bytes each, on every node. Beyond it unused ids expire early: the"
-                            + " oldest of those that differ only in numbers, as the ids of one Flink job do. The same on all nodes.")
+                    "Heap for transactional ids, about 300 bytes each, on every node. Above this limit, unused ids"
+                            + " expire early, starting with the oldest ids that differ only in their numbers, such"
+                            + " as those of one Flink job. The same on all nodes.")
             .define(
                     TRANSACTION_MAX_TIMEOUT_MS,
                     INT,
                     3_600_000,
                     between(1, Integer.MAX_VALUE),
                     MEDIUM,
-                    "Maximum transaction timeout that a producer may request. Readers of committed records wait that"
-                            + " long behind the transaction of a producer that has died. The default is what Flink's sink"
-                            + " requests. The same on all nodes.")
+                    "Maximum transaction timeout that a producer may request. If a producer dies, its open"
+                            + " transaction can block read_committed consumers for this long. The default is what"
+                            + " Flink's sink requests. The same on all nodes.")
             .define(
                     ELECTION_TIMEOUT_MS,
                     INT,
@@ -358,8 +360,8 @@ public final class ConfigKeys {
                     LOW,
                     "Maximum number of consumer groups in the cluster, including those that only have committed offsets. 0: one"
                             + " for each 8 KiB of the node's heap, up to a million. At the limit, groups that are"
-                            + " older than offsets.retention.minutes make room; if there are none, new groups are"
-                            + " refused. The value of the group coordinator's node counts.")
+                            + " unused for longer than offsets.retention.minutes are evicted; if there are none, new"
+                            + " groups are refused. The value on the group coordinator's node applies.")
             .define(
                     GROUP_MAX_MEMBERS,
                     INT,
@@ -374,10 +376,10 @@ public final class ConfigKeys {
                     between(0, 10_000_000),
                     LOW,
                     "Maximum number of committed offsets in the cluster, one for each partition that a group reads. 0: one for"
-                            + " each 2 KiB of the node's heap, up to two million. At the limit, groups that are older"
-                            + " than offsets.retention.minutes make room; if there are none, the first offset for a"
-                            + " further partition is refused. All offsets are in the memory of every founding node,"
-                            + " and in each checkpoint of the metadata.")
+                            + " each 2 KiB of the node's heap, up to two million. At the limit, groups that are"
+                            + " unused for longer than offsets.retention.minutes are evicted; if there are none, the"
+                            + " first offset for a further partition is refused. All offsets are in the memory of"
+                            + " every founding node, and in each checkpoint of the metadata.")
             .define(
                     OFFSETS_RETENTION_MINUTES,
                     INT,
@@ -385,7 +387,7 @@ public final class ConfigKeys {
                     between(1, Integer.MAX_VALUE),
                     LOW,
                     "A group without members keeps its offsets at least this long after it was last used. Unlike in"
-                            + " Kafka, it keeps them afterwards too, until another group needs the room"
+                            + " Kafka, it keeps them afterwards too, until it is evicted because a limit is reached"
                             + " (group.max.groups, group.max.offsets).")
             .defineInternal(
                     LEADER_BALANCE_INTERVAL_MS,
@@ -409,7 +411,8 @@ public final class ConfigKeys {
                     Integer.MAX_VALUE,
                     between(1, Integer.MAX_VALUE),
                     MEDIUM,
-                    "Maximum number of connections of Kafka clients from one address. All clients behind a proxy or NAT have the same.")
+                    "Maximum number of connections of Kafka clients from one address. All clients behind a proxy or"
+                            + " NAT share one address.")
             .define(
                     CONNECTIONS_MAX_IDLE_MS,
                     LONG,
@@ -432,8 +435,8 @@ public final class ConfigKeys {
                     between(RecordBatch.DEFAULT_MAX_BYTES, 64L * 1024 * MIB),
                     MEDIUM,
                     "Maximum bytes of requests in flight, on each of its ports for clients."
-                            + " Beyond it raftlog's producers get BUSY and pause, and requests of Kafka clients are read"
-                            + " later.")
+                            + " Above this limit, raftlog's producers get BUSY and back off, and reading from Kafka"
+                            + " clients is paused.")
             .define(
                     FETCH_MAX_BYTES,
                     INT,
@@ -449,15 +452,15 @@ public final class ConfigKeys {
                     between(8L * MIB, 64L * 1024 * MIB),
                     LOW,
                     "Maximum bytes of all fetch responses that are being sent. Beyond it fetches get BUSY and are"
-                            + " retried. Kafka clients get records from the files and need none.")
+                            + " retried. Fetches of Kafka clients are served directly from the files and do not count.")
             .define(
                     SEED_MAX_BYTES_PER_SECOND,
                     LONG,
                     256L * MIB,
                     between(MIB, 64L * 1024 * MIB),
                     LOW,
-                    "Maximum bytes per second of replica files that this node sends to other nodes, all together. Less"
-                            + " leaves more of disk and network to clients."));
+                    "Maximum bytes per second of replica files that this node sends to all other nodes combined. A"
+                            + " lower value leaves more disk and network bandwidth for clients."));
 
     private ConfigKeys() {}
 }

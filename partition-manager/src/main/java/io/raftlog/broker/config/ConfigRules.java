@@ -7,7 +7,10 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 
-/** Validators of configuration values. Each describes its rule in text, for the reference and for errors. */
+/**
+ * Validators for configuration values. Each validator has a description, which appears in the configuration reference
+ * and in error messages.
+ */
 final class ConfigRules {
     private static final Pattern CLUSTER_ID = Pattern.compile("[a-zA-Z0-9._-]{1,64}");
 

@@ -65,13 +65,16 @@ final class ConfigSource {
             Integer earlier = lineOfKey.putIfAbsent(key, i + 1);
             String place = file + ":" + (i + 1);
             if (earlier != null) {
-                throw broken(place + ": " + key + " is set before, in line " + earlier, "remove one of the two lines");
+                throw broken(place + ": " + key + " is already set in line " + earlier, "remove one of the two lines");
             }
             add(key, new Setting(entry.get().getValue(), place));
         }
     }
 
-    /** {@code RAFTLOG_NODE_ID} sets {@code node.id}. Variables that resemble no key are ignored. */
+    /**
+     * Adds settings from environment variables; for example, {@code RAFTLOG_NODE_ID} sets {@code node.id}. A variable
+     * is ignored unless it names a key or looks like a misspelling of one.
+     */
     void addEnvironment(Map<String, String> environment) throws NodeStartException {
         for (Map.Entry<String, String> variable : new TreeMap<>(environment).entrySet()) {
             if (!variable.getKey().startsWith(ENVIRONMENT_PREFIX)) {

@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The notation of {@code cluster.nodes}: {@code 1@host:port,2@host:port}. */
+/** Parses and formats the value of {@code cluster.nodes}, such as {@code 1@host:port,2@host:port}. */
 public final class FoundingNodes {
     private static final int MAX_NODES = 5;
 

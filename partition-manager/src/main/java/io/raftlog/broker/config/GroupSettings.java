@@ -21,9 +21,9 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
  * <p>Immutable.
  *
  * @param heartbeatInterval the heartbeat interval of members that use the SDK
- * @param sessionTimeout a member of the SDK without a heartbeat for this long is removed
+ * @param sessionTimeout an SDK member is removed after this long without a heartbeat
  * @param offsetsRetention how long an unused group is safe from eviction
- * @param kafkaConfigs the settings for Kafka clients, by their names in a Kafka broker
+ * @param kafkaConfigs the settings for Kafka clients, keyed by Kafka's broker configuration names
  */
 public record GroupSettings(
         Duration heartbeatInterval,
@@ -76,7 +76,7 @@ public record GroupSettings(
         set.put(GroupCoordinatorConfig.GROUP_MAX_SIZE_CONFIG, limits.members());
         set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SIZE_CONFIG, limits.members());
         set.put(GroupCoordinatorConfig.STREAMS_GROUP_MAX_SIZE_CONFIG, limits.members());
-        // A member gets its assignment at once, not up to a second later.
+        // Compute assignments immediately. By default, the library delays them by up to a second.
         set.put(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
         // Offsets do not expire: a group that was stopped for a week must not start from the beginning.
         set.put(GroupCoordinatorConfig.OFFSETS_RETENTION_MINUTES_CONFIG, Integer.MAX_VALUE);

@@ -14,7 +14,10 @@ public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter
     /** How often the detector runs. */
     public static final Duration TICK = Duration.ofMillis(25);
 
-    /** Raft entries of a dead leader may still be in the receive buffers when its connection has closed. */
+    /**
+     * Raft entries from a dead leader may still be in the receive buffers after its connection has closed. This delay
+     * lets them arrive.
+     */
     private static final long SETTLE_MS = 20;
     /** This timeout is longer than a typical election. */
     private static final long ELECTION_TIMEOUT_MS = 400;
@@ -23,7 +26,7 @@ public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter
 
     private static final Duration MAX_HEARTBEAT_INTERVAL = Duration.ofMillis(100);
 
-    /** Settings with ten heartbeats a second, and at least two within {@code suspectAfter}. */
+    /** Returns settings with a heartbeat interval of 100 ms, or half of {@code suspectAfter} if that is shorter. */
     public static LivenessSettings of(Duration suspectAfter) {
         Duration half = suspectAfter.dividedBy(2);
         return new LivenessSettings(
@@ -41,17 +44,17 @@ public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter
         return suspectAfter.toMillis();
     }
 
-    /** How long a broken stream may take to be opened again. */
+    /** Returns the time allowed for reconnecting a broken heartbeat stream. */
     public long reconnectTimeoutMs() {
         return 2 * heartbeatInterval.toMillis();
     }
 
-    /** For how long a Raft log must not have grown before it is compared with others. */
+    /** Returns how long a Raft log must stay unchanged before it is compared with the logs of other replicas. */
     public long settleMs() {
         return SETTLE_MS;
     }
 
-    /** How long to wait for an election, of this node or of a better candidate, before trying again. */
+    /** Returns how long to wait for this node or a better candidate to win an election before retrying. */
     public long electionTimeoutMs() {
         return ELECTION_TIMEOUT_MS;
     }

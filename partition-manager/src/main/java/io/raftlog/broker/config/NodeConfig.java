@@ -123,7 +123,7 @@ public record NodeConfig(
         set = Collections.unmodifiableMap(new LinkedHashMap<>(set));
     }
 
-    /** Type, default, range and meaning of every key that operators may need. */
+    /** Returns the definitions of all configuration keys except the internal ones. */
     public static ConfigDef definitions() {
         ConfigDef shown = new ConfigDef();
         ConfigKeys.DEFINITIONS.configKeys().values().stream()
@@ -136,7 +136,7 @@ public record NodeConfig(
      * Reads a configuration. If a key is set more than once, the later source wins.
      *
      * @param file a properties file, or null for none
-     * @param environment only {@code RAFTLOG_NODE_ID} and the like are read
+     * @param environment the environment variables; only those with the prefix {@code RAFTLOG_} are read
      * @param overrides from {@code --set key=value}
      */
     public static NodeConfig load(@Nullable Path file, Map<String, String> environment, Map<String, String> overrides)
@@ -150,7 +150,7 @@ public record NodeConfig(
         return parse(source.settings());
     }
 
-    /** A configuration with only these values. */
+    /** Creates a configuration from the given values, without reading a file or the environment. */
     public static NodeConfig of(Map<String, String> values) throws NodeStartException {
         return load(null, Map.of(), values);
     }
@@ -161,7 +161,7 @@ public record NodeConfig(
         return new Parsed(settings, values(settings)).config(set);
     }
 
-    /** Parses the keys one by one, so that a refusal can name the source of the invalid one. */
+    /** Parses the keys one at a time, so that an error can say where the invalid value was set. */
     private static Map<String, Object> values(Map<String, ConfigSource.Setting> settings) throws NodeStartException {
         Map<String, Object> values = new LinkedHashMap<>();
         for (ConfigDef.ConfigKey key : ConfigKeys.DEFINITIONS.configKeys().values()) {
@@ -304,7 +304,7 @@ public record NodeConfig(
             return setting == null ? "" : setting.place() + ": ";
         }
 
-        /** The source of the first of two conflicting keys if it was set, otherwise that of the second. */
+        /** Returns where {@code key} was set or, if it has its default value, where {@code other} was set. */
         private String place(String key, String other) {
             return settings.containsKey(key) ? place(key) : place(other);
         }

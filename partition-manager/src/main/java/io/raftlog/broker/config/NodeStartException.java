@@ -3,7 +3,7 @@ package io.raftlog.broker.config;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 
-/** The node did not start. Its resources are released, so it can be started again. */
+/** Thrown when a node fails to start. All its resources have been released, so the start can be retried. */
 public final class NodeStartException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -23,7 +23,7 @@ public final class NodeStartException extends Exception {
         this.refusal = new Refusal(code, message, hint);
     }
 
-    /** Code, reason, and what to do next. */
+    /** Returns the error code, the message and a hint for the operator. */
     public Refusal refusal() {
         return refusal;
     }

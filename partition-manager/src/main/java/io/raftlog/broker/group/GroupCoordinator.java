@@ -39,8 +39,8 @@ public interface GroupCoordinator {
     int STATIC_LEAVE_EPOCH = -2;
 
     /**
-     * Handles a valid heartbeat. The response has {@link #LEAVE_EPOCH} also if the member was removed because it
-     * exceeded its progress timeout.
+     * Handles a heartbeat that has already been validated. The response has {@link #LEAVE_EPOCH} if the member has
+     * left, or was removed for exceeding its progress timeout.
      */
     CompletableFuture<GroupHeartbeatResponse> heartbeat(GroupHeartbeatRequest request, InetAddress clientAddress);
 
@@ -51,8 +51,9 @@ public interface GroupCoordinator {
     CompletableFuture<Boolean> awaitAssignmentChange(String groupId, UUID memberId, Duration timeout);
 
     /**
-     * Commits the offsets of partitions that the member owns, unless they are lower than the committed ones. Does not
-     * check them against the end offsets. Check and commit are atomic within a group.
+     * Commits offsets. An offset is refused if the member does not own its partition, or if it is lower than the
+     * committed offset. Offsets are not checked against the end offsets. Validation and commit are atomic within a
+     * group.
      *
      * @return the refused offsets; all others are committed
      */
@@ -62,8 +63,9 @@ public interface GroupCoordinator {
     CompletableFuture<GroupOffsets> offsets(String groupId, Optional<MemberEpoch> member);
 
     /**
-     * As {@link #offsets}, for these partitions. Fails while an undecided transaction has an offset of one of them: a
-     * member that started at the committed offset could reprocess records whose output then becomes visible (KIP-447).
+     * Like {@link #offsets}, but only for the given partitions. Fails while an open transaction has a pending offset
+     * for any of them: a member that resumed from the committed offset could reprocess records whose output that
+     * transaction then commits (KIP-447).
      */
     CompletableFuture<GroupOffsets> stableOffsets(
             String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions);
@@ -85,10 +87,10 @@ public interface GroupCoordinator {
      */
     CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets);
 
-    /** The last reset. Fails if there was none, or if it was undone. */
+    /** Returns the group's most recent offset reset. Fails if there was none, or if it has been undone. */
     CompletableFuture<PastReset> lastReset(String groupId);
 
-    /** Undoes the given reset if it is still the last one, and returns the refused offsets. */
+    /** Undoes the given reset if it is still the most recent one. Returns the offsets that could not be restored. */
     CompletableFuture<Map<PartitionId, Refusal>> undo(String groupId, PastReset reset);
 
     CompletableFuture<Void> delete(String groupId);

@@ -42,15 +42,16 @@ public record GroupOffsets(Map<PartitionId, Offset> offsets, Map<UUID, Integer> 
         }
     }
 
-    /** A member and the epoch that it claims. */
+    /** A member id and the member epoch that the member sent with its request. */
     public record MemberEpoch(UUID memberId, int epoch) {}
 
     /**
-     * Offsets that were checked against their partitions, and are to be committed.
+     * A request to commit offsets that have already been validated against their partitions.
      *
      * @param member empty for a caller that is not a member, which may commit only while the group has no members
      * @param rewind whether an offset may be lower than the committed one
-     * @param transaction if present, the offsets are accepted all or none, and take effect when it commits
+     * @param transaction if present, the offsets are accepted or refused as a whole, and take effect when this
+     *     transaction commits
      */
     public record Commit(
             String groupId,

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Refuses to start a node that has halted several times in a short time for the same reason: it would halt again, and
- * each time its groups would need elections. If the node halted because it could not apply an entry, one halt is
- * enough, because the entry is still in the log.
+ * Prevents a crash loop by refusing to start a node that has recently halted several times for the same reason. The
+ * node would halt again, and each halt causes elections. A single halt is enough if the node could not apply a log
+ * entry, because that entry is still in the log.
  *
- * <p>A full disk does not count. The free space is checked directly, see {@code DiskSpaceGuard}.
+ * <p>Halts caused by a full disk are ignored, because {@code DiskSpaceGuard} checks the free space directly.
  */
 public final class CrashLoopGuard {
     static final int MAX_HALTS = 3;
@@ -45,7 +45,7 @@ public final class CrashLoopGuard {
         HaltNote first = recent.get(0);
         HaltNote last = recent.get(MAX_HALTS - 1);
         boolean sameReason = recent.stream().allMatch(note -> note.signature().equals(last.signature()));
-        // The duration is negative if the clock was set back in between. Such halts count as far apart.
+        // The duration is negative if the clock was set back between the halts. They then count as outside the window.
         Duration apart = Duration.between(first.at(), last.at());
         boolean withinWindow = !apart.isNegative() && apart.compareTo(WINDOW) <= 0;
         if (!sameReason || !withinWindow || last.code() == ErrorCode.STORAGE_FULL) {
@@ -54,7 +54,7 @@ public final class CrashLoopGuard {
         return Optional.of(new Refusal(
                 ErrorCode.STOPPED_REPEATEDLY,
                 "node " + last.nodeId() + " has stopped itself " + MAX_HALTS + " times within "
-                        + Math.max(1, apart.toMinutes()) + " min, each time since: "
+                        + Math.max(1, apart.toMinutes()) + " min for the same reason: "
                         + last.reason() + ": " + last.cause(),
                 last.hint() + "\nonce that is repaired, allow it to start:  rm " + file));
     }

@@ -17,18 +17,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a node halted, as text that its next start and its status show.
+ * A record of why a node halted. It is shown at the node's next start and in its status.
  *
  * <p>Immutable.
  *
- * @param number counts the halts of this data directory, from 1
- * @param pid the process that ended
- * @param group the Raft group in question, if there is one
+ * @param number the sequence number of the halt in this data directory, starting at 1
+ * @param pid the id of the process that halted
+ * @param group the Raft group that caused the halt, if any
  * @param code {@link ErrorCode#STORAGE_FULL}, {@link ErrorCode#TOO_MANY_OPEN_FILES}, {@link ErrorCode#STORAGE_FAILED},
  *     {@link ErrorCode#VERSION_TOO_OLD}, {@link ErrorCode#ENTRY_INAPPLICABLE} or {@link ErrorCode#INTERNAL}
- * @param reason what could not be done
+ * @param reason the operation that failed
  * @param cause the exception, with its own causes
- * @param newestLevel the highest cluster level of the version that halted
+ * @param newestLevel the highest cluster level that the halted raftlog version supports
  */
 public record HaltNote(
         long number,
@@ -40,7 +40,10 @@ public record HaltNote(
         String reason,
         String cause,
         int newestLevel) {
-    /** The limit for the reason and for the cause, in UTF-8 bytes. A slot of {@link HaltNotes} has room for both. */
+    /**
+     * The maximum length of the reason and of the cause, each in UTF-8 bytes. Both fit into one slot of
+     * {@link HaltNotes}.
+     */
     static final int MAX_TEXT_BYTES = 1_800;
 
     /** What to do if a process has reached its limit of open files. */
@@ -49,7 +52,7 @@ public record HaltNote(
 
     private static final int MAX_CAUSES = 16;
     private static final Pattern LINE_BREAKS = Pattern.compile("\\s*[\\r\\n]+\\s*");
-    /** What may differ between two halts for the same reason: paths, numbers, ids. */
+    /** Matches the ids and numbers that may differ between two halts with the same reason. */
     private static final Pattern DETAILS =
             Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|group-[0-9A-F]{12}|[0-9]+");
 
@@ -100,7 +103,7 @@ public record HaltNote(
         return message != null && message.contains(what);
     }
 
-    /** The exception and its causes; these may form a cycle. */
+    /** Returns the exception and its causes. The length is limited, because causes may form a cycle. */
     private static List<Throwable> chain(Throwable failure) {
         List<Throwable> chain = new ArrayList<>();
         for (Throwable at = failure; at != null && chain.size() < MAX_CAUSES; at = at.getCause()) {
@@ -132,12 +135,12 @@ public record HaltNote(
         return line;
     }
 
-    /** Returns a text that is equal for halts with the same reason, ignoring numbers and ids. */
+    /** Returns a key that is equal for halts with the same reason, ignoring numbers and ids. */
     String signature() {
         return code + " " + DETAILS.matcher(reason).replaceAll("#");
     }
 
-    /** What happened, as one sentence. */
+    /** Returns a one-sentence description of the halt. */
     public String message() {
         return "node " + nodeId + " stopped itself at " + at + ": " + reason + ": " + cause;
     }
@@ -147,7 +150,7 @@ public record HaltNote(
         return switch (code) {
             case STORAGE_FULL -> "free space on the disk of its data directory, then start it again";
             case TOO_MANY_OPEN_FILES -> MORE_FILES;
-            case STORAGE_FAILED -> "check its disk (dmesg, smartctl); start it again once that is sound";
+            case STORAGE_FAILED -> "check its disk (dmesg, smartctl); start it again once the disk is healthy";
             case VERSION_TOO_OLD -> "install the version that the other nodes run, then start it again";
             case ENTRY_INAPPLICABLE ->
                 "every replica has this entry: keep the data directories of all nodes as they are, and report it";

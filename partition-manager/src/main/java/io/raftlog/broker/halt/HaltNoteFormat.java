@@ -51,7 +51,7 @@ final class HaltNoteFormat {
         return lines + CHECKSUM + checksum(lines) + "\n";
     }
 
-    /** Empty for an unused slot, for a torn note, and for one that a later version wrote. */
+    /** Parses a note. Returns empty for an unused slot, a torn note, or a note in a newer format. */
     static Optional<HaltNote> parse(String text) {
         int end = text.indexOf("\n" + CHECKSUM) + 1;
         if (!text.startsWith(MAGIC + VERSION + "\n")

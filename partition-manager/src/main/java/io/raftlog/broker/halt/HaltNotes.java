@@ -20,10 +20,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code halted} of a data directory: the last halts of the node, as text.
+ * The file {@code halted} in a data directory, which records the node's most recent halts as text.
  *
- * <p>Its size never changes: it has a few slots, filled with blanks when it is created and overwritten in turn. So a
- * note needs no free disk space, and a torn write damages only one note.
+ * <p>The file is preallocated with a fixed number of slots, which are overwritten in rotation. Writing a note therefore
+ * needs no free disk space, and a torn write damages only one note.
  *
  * <p>Thread-safe.
  */
@@ -64,13 +64,13 @@ public final class HaltNotes {
         return new HaltNotes(file, nodeId);
     }
 
-    /** The notes in a data directory, the oldest first, whether or not its node runs. Unreadable ones are left out. */
+    /** Reads the notes in a data directory, oldest first, and skips unreadable ones. The node may be running. */
     public static List<HaltNote> in(Path dataDirectory) {
         byte[] bytes;
         try (InputStream in = Files.newInputStream(dataDirectory.resolve(FILE))) {
             bytes = in.readNBytes(SLOTS * SLOT_BYTES);
         } catch (IOException e) {
-            // Without a readable file, only the node's log shows why it halted.
+            // The file is missing or unreadable, so no halts are known.
             return List.of();
         }
         List<HaltNote> notes = new ArrayList<>();

@@ -11,10 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Halts the process, after it has recorded the reason: on standard error, in the log and in the data directory.
+ * Halts the process after recording the reason on standard error, in the log and in the data directory.
  *
- * <p>Recording may block on the disk that failed. So another thread does it, and the process halts after a short time
- * even if that thread has not finished.
+ * <p>Recording may block on a failed disk, so it runs on a separate thread with a timeout.
  *
  * <p>Thread-safe; only the first reason is recorded.
  */
@@ -41,7 +40,7 @@ public final class NotedHalt implements FailStop {
                 Thread recorder = DaemonThreads.start("raftlog-halt", () -> record(group, reason, cause));
                 recorder.join(RECORD_TIMEOUT_MS);
             } else {
-                // The thread that was first is recording its reason, and will halt the process.
+                // Another thread is already recording its reason and will halt the process.
                 TimeUnit.MILLISECONDS.sleep(2 * RECORD_TIMEOUT_MS);
             }
         } catch (InterruptedException e) {

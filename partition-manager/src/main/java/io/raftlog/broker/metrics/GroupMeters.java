@@ -33,7 +33,7 @@ final class GroupMeters {
     /** The lag of a group in one topic. A value is -1 if the lag of one of the partitions is unknown. */
     private record TopicLag(Tags tags, long records, long behindMs) {}
 
-    /** A group's counters, and the last generation that they include. */
+    /** The rebalance counters of a group, and the last group epoch that they have counted. */
     private static final class Rebalances {
         private final Map<RebalanceCause, Counter> counters = new EnumMap<>(RebalanceCause.class);
         private int lastEpoch;
@@ -44,7 +44,7 @@ final class GroupMeters {
         this.registry = registry;
     }
 
-    void show(List<GroupReport> groups) {
+    void update(List<GroupReport> groups) {
         List<TopicLag> lags = groups.stream()
                 .flatMap(group -> group.lag().getPartitionsList().stream()
                         .collect(Collectors.groupingBy(PartitionLag::getTopic))
@@ -56,13 +56,13 @@ final class GroupMeters {
                 .toList();
         gauges.set(
                 "raftlog.group.lag.records",
-                "Records that a group has not processed; the 1,000 largest lags",
+                "Consumer group lag in records; only the 1,000 largest lags are reported",
                 lags.stream()
                         .filter(lag -> lag.records() >= 0)
                         .collect(Collectors.toMap(TopicLag::tags, TopicLag::records)));
         gauges.set(
                 "raftlog.group.lag.seconds",
-                "From the first record that a group has not processed to the last one written",
+                "Consumer group lag in seconds: the time between the oldest unprocessed record and the newest record",
                 lags.stream()
                         .filter(lag -> lag.behindMs() >= 0)
                         .collect(Collectors.toMap(TopicLag::tags, lag -> lag.behindMs() / 1e3)));

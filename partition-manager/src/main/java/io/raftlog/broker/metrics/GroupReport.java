@@ -11,14 +11,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A consumer group as its coordinator sees it.
+ * The lag and rebalance history of a consumer group, as reported by its coordinator.
  *
  * <p>Immutable.
  *
  * @param rebalances the most recent rebalances, newest first
  */
 record GroupReport(GroupLag lag, List<Rebalance> rebalances) {
-    /** All groups, except those that cannot be described now. Fails unless this node is the coordinator. */
+    /**
+     * Returns reports for all groups, skipping those whose lag query fails. Fails unless this node is the coordinator.
+     */
     static CompletableFuture<List<GroupReport>> all(GroupHandler groups) {
         return groups.lag(GetGroupLagRequest.getDefaultInstance())
                 .thenCompose(response -> Futures.inBatches(

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Serves Prometheus scrapes.
  *
- * <p>The lag of consumer groups needs a query to all partition leaders. If that query is slow, a scrape shows the
- * result of the previous one.
+ * <p>Consumer group lag requires a query to all partition leaders. If the query is slow, the scrape uses the result of
+ * the previous query.
  *
  * <p>Thread-safe.
  */
@@ -82,13 +82,14 @@ public final class MetricsPage {
         if (gate.refusal().isEmpty()) {
             StatusGauges.ofCluster(gauges, status, cluster);
         }
-        groupMeters.show(reports);
+        groupMeters.update(reports);
         gauges.set(
                 "raftlog.in.flight.bytes",
-                "Bytes received from producers and not yet answered",
+                "Bytes of produce requests in flight",
                 handlers.produce().inFlightBytes());
         gauges.set("raftlog.disk.free.bytes", "Free space on the disk of data.dir", space.free());
-        gauges.set("raftlog.disk.free.min.bytes", "With less free space, new records are refused", space.needed());
+        gauges.set("raftlog.disk.free.min.bytes", "Free disk space below which new records are"
+                + " refused", space.needed());
         return metrics.text();
     }
 }

@@ -50,7 +50,7 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     private final Timer forces;
     private final Map<String, Traffic> topics = new ConcurrentHashMap<>();
     private final Map<RequestKey, Counter> requests = new ConcurrentHashMap<>();
-    /** Whether a partition's former leader is suspected. */
+    /** Tests whether the failure detector suspects the previous leader of a partition. */
     private volatile Predicate<PartitionId> leaderSuspected = partition -> false;
 
     /** @param images provides the names of topics */

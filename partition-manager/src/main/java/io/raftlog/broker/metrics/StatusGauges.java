@@ -16,9 +16,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The gauges that come from the same status as {@code raftlog cluster health}. */
+/** Sets the gauges that are derived from the node status, which {@code raftlog cluster health} also uses. */
 final class StatusGauges {
-    /** A follower counts as missing after this long. Followers respond every second, even to an idle leader. */
+    /**
+     * A follower counts as missing after this long without a response. Healthy followers respond every second, even if
+     * the partition is idle.
+     */
     private static final long MISSING_AFTER_MS = 10_000;
 
     private StatusGauges() {}
@@ -27,7 +30,7 @@ final class StatusGauges {
         gauges.set("raftlog.node.ready", "Whether this node serves clients", status.getReady() ? 1 : 0);
         gauges.set(
                 "raftlog.build.info",
-                "Always 1; the labels have the versions",
+                "Always 1; the labels show the raftlog and Java versions",
                 Map.of(Tags.of("version", status.getVersion(), "java", System.getProperty("java.version")), 1));
         gauges.set(
                 "raftlog.node.notices",
@@ -78,13 +81,13 @@ final class StatusGauges {
                         .count());
     }
 
-    /** @param cluster the cluster as this node knows it */
+    /** @param cluster this node's view of the cluster */
     static void ofCluster(Gauges gauges, GetNodeStatusResponse status, GetMetadataResponse cluster) {
         Map<NodeInfo.State, Long> states = cluster.getNodesList().stream()
                 .collect(Collectors.groupingBy(NodeInfo::getState, Collectors.counting()));
         gauges.set(
                 "raftlog.nodes",
-                "Nodes of the cluster",
+                "Nodes of the cluster, by state",
                 Arrays.stream(NodeInfo.State.values())
                         .filter(state -> state != NodeInfo.State.UNRECOGNIZED)
                         .collect(Collectors.toMap(

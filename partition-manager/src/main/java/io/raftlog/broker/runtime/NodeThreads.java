@@ -11,10 +11,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * The threads that the requests of a node share.
  *
- * @param requests run handlers and read files
- * @param commits run callbacks after a commit; separate, so that requests do not delay acknowledgements
- * @param codecs check compressed batches; separate, so that they delay no other request
- * @param alarms runs timeouts, and nothing that blocks
+ * @param requests runs request handlers and file reads
+ * @param commits runs commit callbacks; a separate pool, so that requests do not delay acknowledgements
+ * @param codecs validates compressed batches; a separate pool, so that decompression does not delay other requests
+ * @param alarms runs timeout actions, which must not block
  */
 public record NodeThreads(
         ExecutorService requests, ExecutorService commits, ExecutorService codecs, ScheduledThreadPoolExecutor alarms)
@@ -31,7 +31,7 @@ public record NodeThreads(
         long codecThreads = Math.min(processors, Runtime.getRuntime().maxMemory() / HEAP_PER_CODEC_THREAD);
         ScheduledThreadPoolExecutor alarms =
                 new ScheduledThreadPoolExecutor(1, DaemonThreads.numbered("raftlog-alarms"));
-        // Most waits end before their timeout; their timers must not pile up until then.
+        // Most timeouts are cancelled, and must not stay in the queue until they are due.
         alarms.setRemoveOnCancelPolicy(true);
         return new NodeThreads(
                 Executors.newFixedThreadPool(

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A task on a thread of its own. It runs again after a delay that each run returns, or as soon as {@link #wake} is
- * called.
+ * Runs a task repeatedly on a dedicated thread. Each run returns the delay until the next run; {@link #wake} triggers a
+ * run earlier.
  *
  * <p>Thread-safe.
  */
@@ -38,7 +38,7 @@ public final class PeriodicTask implements AutoCloseable {
         this.task = task;
         this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftlog-" + name));
         thread.setRemoveOnCancelPolicy(true);
-        // Otherwise closing would wait for the next run.
+        // Drop the scheduled run on shutdown, so that close() does not wait for it.
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
@@ -48,14 +48,15 @@ public final class PeriodicTask implements AutoCloseable {
     }
 
     /**
-     * Interrupts the current run and closes the task. Not for tasks that use file channels: an interrupt closes them.
+     * Interrupts the current run and closes the task. Must not be used for tasks that use file channels, because an
+     * interrupt closes the channel.
      */
     public void interrupt() {
         thread.shutdownNow();
         close();
     }
 
-    /** Waits for the current run to end, up to a limit. */
+    /** Stops the task, and waits a limited time for the current run to finish. */
     @Override
     public void close() {
         thread.shutdown();

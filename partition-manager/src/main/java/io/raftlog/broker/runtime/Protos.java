@@ -58,7 +58,7 @@ public final class Protos {
         return error.build();
     }
 
-    /** The failure that another node has reported. */
+    /** Converts an error that another node returned into an exception. */
     public static RequestException exception(Error error) {
         Leader leader = error.getLeader();
         return new RequestException(

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The failure of a request. Handlers throw it or fail their futures with it, and listeners translate it into an error
- * response. Its code says whether the request took effect. Any other exception is a defect of the node.
+ * response. Its code says whether the request took effect. Any other exception indicates a bug.
  *
  * <p>Immutable. It has no stack trace, because it is an expected result.
  */
@@ -35,7 +35,7 @@ public final class RequestException extends RuntimeException {
         this(new Refusal(code, message, hint));
     }
 
-    /** For a request that breaks a rule of the protocol. */
+    /** Creates the exception for a request that violates the protocol. */
     public static RequestException invalid(String message) {
         return new RequestException(ErrorCode.INVALID_REQUEST, message, "");
     }

@@ -16,6 +16,6 @@ public interface RequestTimer {
         void cancel();
     }
 
-    /** The action must not block: all timers of a node share one thread. */
+    /** Schedules an action. The action must not block, because all timers of a node share one thread. */
     Alarm after(Duration delay, Runnable action);
 }

@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resources to close, in the reverse order of their opening.
+ * A set of resources that are closed in the reverse order of their addition.
  *
  * <p>Thread-safe.
  */

@@ -3,11 +3,11 @@ package io.raftlog.broker.runtime;
 import io.raftlog.protocol.ErrorCode;
 
 /**
- * Something an operator should know about this node, besides the states of its replicas.
+ * A warning or event that is reported to the operator in the node's status.
  *
  * <p>Immutable.
  *
- * @param hint what to do next, a command if there is one; may be empty
+ * @param hint the recommended action, with a command if there is one; may be empty
  * @param over whether the notice reports a past event that needs no action
  */
 public record StatusNotice(ErrorCode code, String message, String hint, boolean over) {}

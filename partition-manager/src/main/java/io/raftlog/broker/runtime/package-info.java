@@ -1,4 +1,4 @@
-/** Periodic tasks, shared threads, and closing them in order. */
+/** Infrastructure that the parts of a node share: threads, periodic tasks, request errors and resource cleanup. */
 @NullMarked
 package io.raftlog.broker.runtime;
 

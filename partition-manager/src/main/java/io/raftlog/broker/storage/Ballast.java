@@ -30,7 +30,7 @@ final class Ballast {
 
     /** Extends the file to this size. */
     void reserve(long bytes) throws IOException {
-        // Random bytes: some file systems store zeros and repeated blocks without using space.
+        // Write random bytes, because some file systems allocate no space for zeros or repeated blocks.
         var noise = new SplittableRandom(bytes);
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             for (long position = channel.size(); position < bytes; ) {

@@ -24,14 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the replicas of this node one at a time: overdue ones first, then those with the largest share of bytes that
- * were never part of a compaction.
+ * Compacts this node's replicas one at a time: overdue replicas first, then those with the highest dirty ratio.
  *
  * <p>Confined to one thread.
  */
 final class CompactionScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionScheduler.class);
-    /** The delay while overdue records are still referenced by the Raft log. */
+    /** The poll interval while overdue records cannot be compacted because the Raft log still refers to them. */
     private static final Duration RELEASE_POLL_INTERVAL = Duration.ofSeconds(1);
 
     private static final Comparator<Candidate> BY_URGENCY = Comparator.comparing(
@@ -53,7 +52,7 @@ final class CompactionScheduler {
 
     /**
      * @param maintainers finds the maintainer of an open replica
-     * @param backoff the delay if no replica needs compaction, and for a replica after a failure
+     * @param backoff the delay when no replica needs compaction, and before a failed compaction is retried
      */
     CompactionScheduler(
             Function<PartitionId, Optional<LogMaintainer>> maintainers,

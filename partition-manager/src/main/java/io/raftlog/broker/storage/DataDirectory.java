@@ -84,7 +84,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** The id of this directory. It is random, so that an empty directory which replaces this one has another id. */
+    /** Returns the random id of this directory, which lets the cluster detect that a node's directory was replaced. */
     public UUID directoryId() {
         return identity.directoryId();
     }
@@ -139,13 +139,13 @@ public final class DataDirectory implements AutoCloseable {
         sync(root);
     }
 
-    /** Whether there is metadata of this node outside the Raft log. */
+    /** Whether the {@code metadata} directory contains a snapshot or any other file. */
     public boolean hasMetadata() {
         String[] files = metadata().toFile().list();
         return files != null && files.length > 0;
     }
 
-    /** Deletes this node's metadata outside the Raft log. The metadata group must be closed. */
+    /** Deletes the contents of the {@code metadata} directory. The metadata group must be closed. */
     public void discardMetadata() throws IOException {
         Path trashed = trash().resolve("metadata-" + UUID.randomUUID());
         Files.move(metadata(), trashed, StandardCopyOption.ATOMIC_MOVE);
@@ -168,7 +168,9 @@ public final class DataDirectory implements AutoCloseable {
         return ids;
     }
 
-    /** Empty for a name that is not a partition's. Such files are left alone. */
+    /**
+     * Parses the name of a partition directory. Returns empty for any other name, so that foreign files are ignored.
+     */
     private static Optional<PartitionId> partitionId(String name) {
         try {
             return Optional.of(PartitionId.fromUuid(UUID.fromString(name)));
@@ -177,7 +179,10 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Deletes a partition's files. A crash during the deletion leaves nothing that looks like a partition. */
+    /**
+     * Deletes a partition's files. They are first moved to the trash, so that a crash cannot leave a partial partition
+     * behind.
+     */
     void discard(PartitionId id) throws IOException {
         discard(partition(id));
         // These sibling directories exist if a seed was being received or installed.

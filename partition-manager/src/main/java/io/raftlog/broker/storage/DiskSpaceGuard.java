@@ -45,8 +45,8 @@ public final class DiskSpaceGuard {
     }
 
     /**
-     * Must be called before any other part of the node writes. Deletes the ballast if the node could not start
-     * otherwise.
+     * Creates the guard, and deletes the ballast file if there is too little space to start. Must be called before any
+     * other part of the node writes to the disk.
      *
      * @throws NodeStartException if the disk is full
      */
@@ -77,7 +77,7 @@ public final class DiskSpaceGuard {
                     ErrorCode.STORAGE_FULL,
                     "the disk of " + directory + " has " + mib(guard.free) + " left; a node needs "
                             + mib(limits.startBytes()) + " to start",
-                    "free space there, then start it again; how it is used:  df -h " + directory);
+                    "free space there, then start it again; see the disk usage:  df -h " + directory);
         }
         guard.check();
         return guard;
@@ -127,7 +127,7 @@ public final class DiskSpaceGuard {
         return low;
     }
 
-    /** The free bytes above {@link SpaceLimits#resumeBytes}; negative if there is less free space than that. */
+    /** Returns the free space minus {@link SpaceLimits#resumeBytes}, in bytes. The result may be negative. */
     public long spare() throws IOException {
         return space.free() - limits.resumeBytes();
     }

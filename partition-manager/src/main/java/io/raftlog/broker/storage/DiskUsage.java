@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The space of a disk. An interface, so that tests can simulate it.
+ * Reports the free and total space of a disk. Tests provide a simulated implementation.
  *
  * <p>Thread-safe.
  */

@@ -27,7 +27,7 @@ public record HaltHistory(HaltNotes notes, Optional<HaltNote> before) {
     /** How long the node's status reports the last halt. */
     private static final Duration NOTICE_DURATION = Duration.ofHours(24);
 
-    /** Refuses to start a node that is in a crash loop. */
+    /** Reads the halt notes. Throws {@link NodeStartException} if the node is in a crash loop. */
     public static HaltHistory open(DataDirectory directory, int nodeId) throws NodeStartException {
         HaltNotes notes;
         try {

@@ -20,7 +20,10 @@ import java.util.function.Consumer;
  * <p>Thread-safe.
  */
 public final class LogMaintenance implements AutoCloseable {
-    /** How soon trimmed or expired segments are deleted once the Raft log no longer refers to them. */
+    /**
+     * The interval between attempts to delete trimmed or expired segments. They can be deleted only when the Raft log
+     * no longer refers to them.
+     */
     private static final Duration DELETE_INTERVAL = Duration.ofSeconds(5);
 
     /**
@@ -34,7 +37,7 @@ public final class LogMaintenance implements AutoCloseable {
     private final OpenReplicas replicas;
     private final LogRetention retention;
     private final Duration retentionInterval;
-    /** When retention runs next. Written before its thread starts, then only by that thread. */
+    /** The time of the next retention run. After {@link #start}, only the retention thread writes this field. */
     private volatile long nextRetentionNanos;
 
     private final PeriodicTask retentionTask;
@@ -74,7 +77,7 @@ public final class LogMaintenance implements AutoCloseable {
     }
 
     public void start() {
-        // The first run is delayed, so that an operator can still save records by altering the topic.
+        // Delay the first run, so that an operator has time to raise a topic's retention before records are deleted.
         nextRetentionNanos = System.nanoTime() + retentionInterval.toNanos();
         retentionTask.wake();
         compactionTask.wake();
@@ -101,7 +104,7 @@ public final class LogMaintenance implements AutoCloseable {
         compactionTask.wake();
     }
 
-    /** The maintainer of a serving replica. */
+    /** Returns the log maintainer of a replica; empty unless the replica is serving requests. */
     public Optional<LogMaintainer> maintainer(PartitionId id) {
         return replicas.maintainer(id);
     }

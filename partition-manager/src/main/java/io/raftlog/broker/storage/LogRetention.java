@@ -29,7 +29,7 @@ final class LogRetention {
     private final Map<String, String> nodeDefaults;
     private final Duration producerIdExpiration;
     private final InstantSource clock;
-    /** The last failure of each replica, so that a repeated one is logged once. */
+    /** The last failure of each replica, so that a recurring failure is logged only once. */
     private final Map<PartitionId, String> failing = new HashMap<>();
 
     /**
@@ -57,7 +57,7 @@ final class LogRetention {
         }
     }
 
-    /** Checks every replica once. */
+    /** Applies retention and expires idle producers on every replica. */
     void run(MetadataImage image) {
         long nowMs = clock.millis();
         forEachReplica(image, maintainer -> {

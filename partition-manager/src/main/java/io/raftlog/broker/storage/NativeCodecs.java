@@ -19,24 +19,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compression codecs unpack their native libraries into {@code java.io.tmpdir}. Hardened containers often allow no
- * execution from there; then a directory of the node is used. Snappy and LZ4 delete their files only when the JVM
- * exits normally, so they are deleted here as soon as they are loaded.
+ * Loads the native libraries of the compression codecs. The codecs unpack them into {@code java.io.tmpdir}, which
+ * hardened containers often mount noexec; in that case a directory of the node is used. The files are deleted right
+ * after loading, because Snappy and LZ4 clean up only on a normal JVM exit.
  */
 public final class NativeCodecs {
     private static final Logger LOG = LoggerFactory.getLogger(NativeCodecs.class);
     /** The system properties that tell zstd-jni and snappy-java where to unpack their libraries. */
     private static final List<String> SETTINGS = List.of("ZstdTempFolder", "org.xerial.snappy.tempdir");
 
-    /** A library that a codec has unpacked, at the end of a line of {@code /proc/self/maps}. */
+    /** Matches the path of an unpacked codec library at the end of a line of {@code /proc/self/maps}. */
     private static final Pattern UNPACKED = Pattern.compile("/.*/(snappy-[^/]*-libsnappyjava|liblz4-java-\\d+)\\.so$");
 
     private NativeCodecs() {}
 
     /**
-     * To be called before any codec is used in this process.
+     * Loads all codecs. Must be called before any codec is used in this process.
      *
-     * @param own the node's directory; it is emptied
+     * @param own the fallback directory for the libraries, which is emptied if it is used
      * @return a notice for each codec that does not work
      */
     public static List<StatusNotice> prepare(int nodeId, Path own) {
@@ -69,7 +69,7 @@ public final class NativeCodecs {
                     .filter(setting -> System.getProperty(setting) == null)
                     .forEach(setting -> System.setProperty(setting, own.toString()));
         } catch (IOException e) {
-            LOG.warn("cannot make {} for the codecs' libraries", own, e);
+            LOG.warn("cannot create {} for the codecs' libraries", own, e);
         }
     }
 

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether an empty replica of a new partition was open on this node before. Each one is recorded in a file
- * before it is opened for the first time.
+ * Tracks which replicas of new partitions this node has opened before, so that a new replica can be distinguished from
+ * one that has lost its data. Each replica is recorded in a file before it is first opened.
  *
  * <p>Confined to one thread.
  */
@@ -42,10 +42,10 @@ public final class NewReplicas {
     }
 
     /**
-     * Must be called before any of these replicas is opened.
+     * Records the given replicas in the file. Must be called before any of them is opened.
      *
-     * @param blank all replicas on this node that have never held entries according to the metadata, which must be at
-     *     least as recent as the start of this process
+     * @param blank the replicas on this node that have never held entries according to the metadata. That metadata must
+     *     include every change committed before this process started
      */
     public void expect(Set<PartitionId> blank) {
         try {
@@ -103,7 +103,8 @@ public final class NewReplicas {
         try {
             content = file.read();
         } catch (CorruptLogException e) {
-            LOG.warn("it is not known which new replicas were open here before: they vote after their first entry", e);
+            LOG.warn("cannot determine which new replicas were opened before; they will not vote until they have an"
+                    + " entry", e);
             return Optional.empty();
         }
         return content.map(ids -> {

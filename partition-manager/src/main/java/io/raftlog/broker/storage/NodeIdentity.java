@@ -25,11 +25,13 @@ import java.util.UUID;
  *
  * <p>Immutable.
  *
- * @param foundingNodes the first members of the metadata group; the groups in the directory use these addresses
+ * @param foundingNodes the founding members of the metadata group, whose addresses are stored in the directory's Raft
+ *     logs
  */
 record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMember> foundingNodes) {
     /**
-     * The format version of the directory. Other versions are refused: their Raft logs could be applied differently.
+     * The format version of the data directory. Other versions are rejected, because replaying their Raft logs could
+     * give a different state.
      */
     static final int FORMAT = 4;
 
@@ -100,18 +102,18 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
             throw wrongDirectory(
                     directory + " belongs to cluster \"" + clusterId + "\", the configuration says \""
                             + config.clusterId() + "\"",
-                    "set cluster.id to the first, or data.dir to a directory of the second");
+                    "correct cluster.id, or set data.dir to a directory of the configured cluster");
         }
         if (nodeId != config.nodeId()) {
             throw wrongDirectory(
                     directory + " belongs to node " + nodeId + ", the configuration says " + config.nodeId(),
-                    "set node.id to the first, or data.dir to a directory of the second");
+                    "correct node.id, or set data.dir to the directory of the configured node");
         }
         if (!foundingNodes.equals(config.foundingNodes())) {
             throw wrongDirectory(
                     directory + " was founded by " + FoundingNodes.format(foundingNodes) + ", the configuration says "
                             + FoundingNodes.format(config.foundingNodes()),
-                    "set cluster.nodes to the first; a node that comes later joins without being named there");
+                    "set cluster.nodes to the founding nodes; nodes that join later need not be listed");
         }
     }
 

@@ -8,9 +8,8 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 
 /**
- * The limit of open files of this process, and how many replicas it allows. Without free descriptors a node can write
- * to none of its replicas. A topic is created on all nodes at the same time, so all of them would reach their limits
- * together.
+ * The file descriptor limit of this process, and the number of replicas that it allows. A node that runs out of
+ * descriptors cannot write to any replica, and a large new topic would exhaust them on all nodes at once.
  *
  * <p>Immutable.
  *
@@ -18,13 +17,16 @@ import java.lang.management.ManagementFactory;
  * @param open how many are open now
  */
 public record OpenFileLimit(long max, long open) {
-    /** Descriptors reserved for a node without replicas, plus the same number for client connections. */
+    /** The descriptors reserved for the node itself and for client connections, half for each. */
     private static final int RESERVED = 160;
 
-    /** The partition log (opened twice, for zero-copy sends), the Raft log, the durable mark and the lock. */
+    /**
+     * The descriptors of an idle replica: two for the partition log (one is for zero-copy sends), and one each for the
+     * Raft log, the durable mark and the lock.
+     */
     private static final int PER_IDLE_REPLICA = 5;
 
-    /** One more descriptor leaves room for a second segment. */
+    /** The descriptors budgeted per replica, including one for a second segment. */
     private static final int PER_REPLICA = PER_IDLE_REPLICA + 1;
 
     public static OpenFileLimit now() {
@@ -34,15 +36,16 @@ public record OpenFileLimit(long max, long open) {
     }
 
     /**
-     * How many replicas this node can hold; at least one, so that a node with a very low limit can still be tried out.
+     * Returns how many replicas the limit allows. The result is at least one, so that a node with a very low limit is
+     * still usable for testing.
      */
     public int replicas() {
         return (int) Math.max(1, Math.min(Integer.MAX_VALUE, (max - RESERVED) / PER_REPLICA));
     }
 
     /**
-     * Refuses to start a node that cannot open all its replicas. Without free descriptors not even classes can be
-     * loaded, so later errors would not show the cause.
+     * Throws if the limit is too low to open all replicas. This is checked at startup, because a JVM without free
+     * descriptors cannot even load classes, and the resulting errors hide the cause.
      */
     public void requireRoomFor(int replicas) throws NodeStartException {
         long needed = (long) replicas * PER_IDLE_REPLICA;

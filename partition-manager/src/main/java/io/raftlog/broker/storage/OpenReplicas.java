@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
 /**
- * The replicas whose files are open on this node. Requests can use one once its Raft group is open as well.
+ * The replicas whose files are open on this node. A replica serves requests once its Raft group is open as well.
  *
  * <p>Thread-safe.
  */
@@ -59,7 +59,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         }
     }
 
-    /** Makes all replicas opened so far available to requests, except those whose Raft groups were refused. */
+    /** Makes all replicas opened so far available to requests, except those of the given Raft groups. */
     public void serveAllBut(Set<UUID> refused) {
         opening.keySet().removeIf(id -> refused.contains(id.asUuid()));
         Set.copyOf(opening.keySet()).forEach(this::serve);
@@ -98,7 +98,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         return List.copyOf(serving.values());
     }
 
-    /** The maintainer of a serving replica. */
+    /** Returns the log maintainer of a replica; empty unless the replica is serving requests. */
     Optional<LogMaintainer> maintainer(PartitionId id) {
         return Optional.ofNullable(serving.get(id)).map(PartitionReplica::maintainer);
     }

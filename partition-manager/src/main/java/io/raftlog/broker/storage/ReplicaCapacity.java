@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many replicas this process can hold, and which of its limits determines that number. If the capacity were
- * exceeded, all nodes of a cluster would fail together, because they get the replicas of a new topic at the same time.
+ * The number of replicas that this process can hold, and the resource limit that determines it. Exceeding the capacity
+ * would crash all nodes together, because they open the replicas of a new topic at the same time.
  *
  * <p>Immutable.
  *
- * @param replicas the capacity; at least one, so that a node with very low limits can still be tried out
+ * @param replicas the capacity; at least one, so that a node with very low limits is still usable for testing
  * @param limit names the limit that determines the capacity, and how to raise it
  */
 public record ReplicaCapacity(int replicas, String limit) {
@@ -26,10 +26,10 @@ public record ReplicaCapacity(int replicas, String limit) {
 
     /** An idle replica has five threads, and more during its elections. */
     private static final int THREADS_PER_REPLICA = 6;
-    /** The threads of a node without replicas, and some for clients. */
+    /** The threads reserved for the node itself and for clients. */
     private static final int OTHER_THREADS = 250;
 
-    /** Leaves a margin above the 80 KiB per replica that were measured with a thousand idle replicas. */
+    /** The heap budgeted per replica. About 80 KiB were measured with 1,000 idle replicas. */
     private static final long HEAP_PER_REPLICA = 128 << 10;
 
     private static final long OTHER_HEAP = 64 << 20;
@@ -69,7 +69,7 @@ public record ReplicaCapacity(int replicas, String limit) {
                 .orElseThrow();
     }
 
-    /** This capacity, or the node's setting if that is lower. */
+    /** Returns this capacity, capped at the configured {@code max.replicas}. */
     public ReplicaCapacity atMost(int maxReplicas) {
         return maxReplicas < replicas
                 ? new ReplicaCapacity(maxReplicas, maxReplicas + " replicas (max.replicas in its configuration)")
@@ -88,7 +88,7 @@ public record ReplicaCapacity(int replicas, String limit) {
             return Long.MAX_VALUE;
         }
         try (InputStream in = Files.newInputStream(limit)) {
-            // A single read is needed: the kernel ends the file after the first read, however short that was.
+            // Read the value in one call: these kernel files report end of file after the first read, even a short one.
             byte[] bytes = new byte[64];
             String text = new String(bytes, 0, Math.max(0, in.read(bytes)), StandardCharsets.US_ASCII).strip();
             return text.equals("max") ? Long.MAX_VALUE : Long.parseLong(text);

@@ -23,13 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads this node's replicas again, one at a time and slowly, and requests a rebuild of those that are damaged.
+ * Verifies this node's replicas in the background, one at a time and throttled, and requests a rebuild of those that
+ * are damaged.
  *
  * <p>Opening a replica only checks what is newer than its checkpoint, and older records are rarely read. Without
  * scrubbing, damage would be found only when another replica is lost and has to be copied from the damaged one.
  *
- * <p>Each replica is read once after it was opened or copied, and then at intervals. Damage that was found while a
- * replica was read for another node is reported as well. Confined to one thread.
+ * <p>Each replica is verified once after it is opened or copied, and then periodically. Damage that is detected while a
+ * replica is sent to another node is also reported. Confined to one thread.
  */
 final class ReplicaScrubber {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaScrubber.class);
@@ -66,7 +67,7 @@ final class ReplicaScrubber {
         this.nanoTime = nanoTime;
     }
 
-    /** Reads at most one replica. Returns when to run again. */
+    /** Verifies at most one replica. Returns the delay before the next run. */
     Duration run(MetadataImage image) {
         List<PartitionReplica> open = List.copyOf(replicas.get());
         verifiedAt.keySet().retainAll(open);

@@ -24,7 +24,7 @@ public record MemberOfGroup(String groupId, UUID memberId) {
         try {
             return Optional.of(new MemberOfGroup(
                             transactionalId.substring(0, end), UUID.fromString(transactionalId.substring(end + 1))))
-                    // The parser also accepts strings such as 1-2-3-4-5.
+                    // Require the canonical form, because UUID.fromString also accepts "1-2-3-4-5".
                     .filter(member -> member.transactionalId().equals(transactionalId));
         } catch (IllegalArgumentException e) {
             return Optional.empty();

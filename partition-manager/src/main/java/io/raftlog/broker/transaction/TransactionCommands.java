@@ -50,8 +50,8 @@ public final class TransactionCommands {
     }
 
     /**
-     * As {@link #send(TransactionChange)}, but the command is ignored once another coordinator has started. By then the
-     * producer has retried the command on the new coordinator, and may be in its next transaction.
+     * Like {@link #send(TransactionChange)}, but the command is ignored if another coordinator has started in the
+     * meantime. By then, the producer has retried on the new coordinator and may have begun its next transaction.
      *
      * @param coordinatorEpoch the epoch in which this node received the command
      */
@@ -120,7 +120,7 @@ public final class TransactionCommands {
                         ? refused.refusal()
                         : Refusal.of(
                                 ErrorCode.METADATA_UNAVAILABLE,
-                                "the metadata group did not answer: "
+                                "the metadata group did not respond: "
                                         + (failure == null ? String.valueOf(reply) : Futures.cause(failure))));
         batch.forEach(one -> one.reply().complete(unknown));
     }

@@ -21,8 +21,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The operations on transactions, for the producers of both protocols. Each becomes a command that the metadata group
- * decides. Reads use this node's replica. Methods throw {@link RequestException}, or fail their futures with it.
+ * Implements the transaction operations for SDK and Kafka producers. Each change is proposed as a command to the
+ * metadata group, and reads use this node's replica. Methods throw {@link RequestException}, or fail their futures with
+ * it.
  *
  * <p>The SDK and version 2 of Kafka's transaction protocol (KIP-890) give each transaction a producer epoch of its own,
  * so a delayed command is harmless, and any node may propose it. In version 1 a producer keeps its epoch, and a delayed
@@ -57,16 +58,17 @@ public final class TransactionCoordinator {
         this.clock = clock;
     }
 
-    /** This node's replica, which may lag. */
+    /** Returns this node's copy of the transaction state, which may be stale. */
     public Transactions replica() {
         return images.transactions();
     }
 
     /**
-     * Gives a producer a new epoch, which fences its predecessor. An open transaction is aborted, and this fails with
-     * {@code TRANSACTION_ENDING} until it has ended. Throws {@code INVALID_REQUEST} only for a timeout out of range.
+     * Assigns a new producer epoch, which fences the previous producer with this transactional id. If a transaction is
+     * open, it is aborted, and the call fails with {@code TRANSACTION_ENDING} until the abort is complete. Throws
+     * {@code INVALID_REQUEST} only if the timeout is out of range.
      *
-     * @param current the producer's identity so far, or {@link TransactionalProducer#uninitialized}
+     * @param current the producer's current id and epoch, or {@link TransactionalProducer#uninitialized}
      * @param coordinatorEpoch supplies the coordinator epoch just before the command is sent
      */
     public CompletableFuture<TransactionalProducer> init(
@@ -84,14 +86,14 @@ public final class TransactionCoordinator {
     private CompletableFuture<TransactionalProducer> begin(
             TransactionalProducer current, int timeoutMs, LongSupplier coordinatorEpoch) {
         String id = current.transactionalId();
-        // Unused ids are evicted above maxIdBytes, so only a flood of ids or of open transactions reaches twice that
-        // size.
+        // Unused ids are evicted above maxIdBytes. Twice that size is reached only if ids are created faster than they
+        // are evicted, or if too many transactions are open.
         long bytes = replica().bytes();
         if (bytes >= 2 * limits.maxIdBytes() && replica().find(id).isEmpty()) {
             return new RequestException(
                             ErrorCode.METADATA_UNAVAILABLE,
                             "transactional ids take " + bytes + " bytes, twice transactional.ids.max.bytes",
-                            "retry when unused ones are evicted; see those that are in use: raftlog transaction list")
+                            "retry after unused ids have been evicted; see the ids in use: raftlog transaction list")
                     .toFuture();
         }
         return producerIds
@@ -102,7 +104,7 @@ public final class TransactionCoordinator {
                 .thenApply(reply -> successor(id, reply));
     }
 
-    /** Opens the first transaction of an epoch, with these partitions and with offsets. */
+    /** Opens the first transaction of a producer epoch, and adds the given partitions and consumer offsets to it. */
     public CompletableFuture<Void> open(TransactionalProducer producer, Set<PartitionId> partitions) {
         return commands.send(enlistment(producer, partitions, true))
                 .thenAccept(TransactionCoordinator::requireAccepted);
@@ -163,7 +165,7 @@ public final class TransactionCoordinator {
                 .thenApply(reply -> successor(id, reply));
     }
 
-    /** Aborts the open transaction of any producer, and fences the producer as a successor would. */
+    /** Aborts the open transaction of a transactional id, and fences its producer by bumping the epoch. */
     public CompletableFuture<Void> fence(String id) {
         return replica()
                 .find(id)
@@ -173,11 +175,11 @@ public final class TransactionCoordinator {
                 .orElseGet(() -> new RequestException(
                                 ErrorCode.NOT_FOUND,
                                 "there is no open transaction " + Names.printable(id),
-                                "see those that are open: raftlog transaction list")
+                                "see the open transactions: raftlog transaction list")
                         .toFuture());
     }
 
-    /** Aborts the whole transaction that a producer has open in a partition. */
+    /** Aborts a producer's open transaction in all its partitions, provided that it includes the given partition. */
     public CompletableFuture<Void> abort(long producerId, short epoch, PartitionId partition) {
         Optional<Transaction> found =
                 replica().ofProducer(producerId).filter(one -> one.partitions().contains(partition));

@@ -20,8 +20,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds the transactions that have timed out, and the transactional ids to forget. The leader of the metadata group
- * proposes the result, so that no replica searches while it applies entries. See {@code docs/design/transactions.md}.
+ * Finds timed-out transactions and expired transactional ids. Only the leader of the metadata group searches, and
+ * proposes the result, so that applying an entry never requires a scan. See {@code docs/design/transactions.md}.
  *
  * <p>Confined to one thread.
  */
@@ -33,7 +33,7 @@ public final class TransactionExpiration {
     private static final Duration ID_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     private static final int MAX_IDS_PER_COMMAND = 10_000;
-    /** Bounds the size of an entry, which the commands of one call may share. */
+    /** Limits the size of a Raft entry, because all commands of one call may be batched into the same entry. */
     private static final int MAX_IDS_PER_CALL = 5 * MAX_IDS_PER_COMMAND;
 
     /** Matches counters and the parts of UUIDs. */
@@ -62,7 +62,8 @@ public final class TransactionExpiration {
     }
 
     /**
-     * Proposes what is due, unless earlier commands still wait: they would pile up while the metadata group is slow.
+     * Proposes the commands that are due. Does nothing while earlier commands are in flight, so that commands do not
+     * pile up when the metadata group is slow.
      */
     public void propose(Transactions transactions, TransactionCommands commands) {
         if (proposed.isDone()) {
@@ -148,9 +149,9 @@ public final class TransactionExpiration {
     }
 
     /**
-     * Flink uses a new id for each checkpoint, and repeats the last commits when it restores a checkpoint. So the
-     * oldest ids of the longest series are evicted first, and a stopped job keeps its newest ids however many ids other
-     * jobs use.
+     * Sorts unused ids for eviction, starting with the oldest ids of the longest series. Flink uses a new id for each
+     * checkpoint and needs the newest ones to restore it. With this order, a stopped job keeps its newest ids no matter
+     * how many ids other jobs use.
      */
     private static List<Transaction> inOrderOfEviction(List<Transaction> unused) {
         Comparator<Transaction> oldestFirst =
@@ -166,9 +167,9 @@ public final class TransactionExpiration {
     }
 
     /**
-     * The key of an id's series. Ids that differ only in numbers form one series. In an id of Flink's form, only the
-     * subtask and checkpoint numbers are ignored, so {@code job-1} and {@code job-2} remain two series. Ids whose last
-     * transaction was committed form a separate series.
+     * Returns the key of an id's series, which is the set of ids that differ only in their numbers. For Flink's ids,
+     * only the subtask and checkpoint numbers are ignored, so jobs {@code job-1} and {@code job-2} have separate
+     * series. Ids whose last transaction was committed form a series of their own.
      */
     private static String series(Transaction transaction) {
         Matcher flink = SUBTASK_AND_CHECKPOINT.matcher(transaction.id());

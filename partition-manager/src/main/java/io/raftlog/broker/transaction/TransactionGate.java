@@ -30,21 +30,21 @@ import java.util.stream.Collectors;
 /**
  * Admits a producer's batches to a partition only while its transaction is open and includes the partition. A delayed
  * batch could otherwise begin a transaction that is never ended. Decisions are based on this node's replica of the
- * transactions, which may lag but is never ahead.
+ * transactions, which may be stale.
  *
  * <p>Thread-safe.
  */
 public final class TransactionGate {
     /**
-     * How long a request waits for the replica to catch up, which usually takes milliseconds. If a batch is refused
-     * after this time, either it arrived after its transaction had ended, or its producer has to abort the transaction.
+     * How long a request waits for the local replica to catch up, which usually takes milliseconds. A batch that is
+     * still not admitted after this time is refused; if its transaction is still open, the producer has to abort it.
      */
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration TYPICAL_LAG = Duration.ofMillis(100);
 
     private static final TransactionReply UNVERIFIABLE = new TransactionReply.Refused(
-            Refusal.of(ErrorCode.BUSY, "the transaction cannot be verified: the metadata group does not answer"));
+            Refusal.of(ErrorCode.BUSY, "the transaction cannot be verified: the metadata group is not responding"));
 
     /** A producer that writes to a partition. */
     private record Writer(long producerId, short epoch, PartitionId partition) {}
@@ -65,9 +65,12 @@ public final class TransactionGate {
     private final Executor executor;
     private final InstantSource clock;
     private final List<Waiter<?>> waiters = new CopyOnWriteArrayList<>();
-    /** Completes once the writer's latest batch has passed the gate. Later batches must not overtake it. */
+    /**
+     * For each writer, a future that completes when its latest batch has been admitted. Later batches wait for it,
+     * which preserves their order.
+     */
     private final Map<Writer, CompletableFuture<Long>> lastBatches = new ConcurrentHashMap<>();
-    /** Partitions that are being added to transactions, or verified. */
+    /** The in-flight requests that add a writer's partition to its transaction, or verify that it was added. */
     private final Map<Writer, CompletableFuture<TransactionReply>> enlisting = new ConcurrentHashMap<>();
 
     /** @param executor resumes waiting requests, because the thread that updates the replica must not block */
@@ -90,8 +93,8 @@ public final class TransactionGate {
     }
 
     /**
-     * The number of the producer's open transaction. Fails if there is none that includes the partition. The futures
-     * for one producer and partition complete in the order of the calls.
+     * Returns the sequence number of the producer's open transaction. Fails if no open transaction includes the
+     * partition. The futures for one producer and partition complete in the order of the calls.
      */
     public CompletableFuture<Long> number(long producerId, short epoch, PartitionId partition) {
         Writer writer = new Writer(producerId, epoch, partition);
@@ -119,8 +122,8 @@ public final class TransactionGate {
     }
 
     /**
-     * Adds the partitions for which batches are waiting to the transaction. From version 2 of Kafka's transaction
-     * protocol on, producers leave this to the partition's leader (KIP-890).
+     * Adds the partitions that have waiting batches to the transaction. In version 2 of Kafka's transaction protocol,
+     * the partition leader does this on behalf of the producer (KIP-890).
      */
     public void enlist(String transactionalId, long producerId, short epoch, Set<PartitionId> partitions) {
         resolveWaitingBatches(
@@ -133,8 +136,8 @@ public final class TransactionGate {
     }
 
     /**
-     * Verifies that a producer has added these partitions to its transaction itself, and refuses its waiting batches if
-     * it has not (KIP-890).
+     * Verifies that the producer has added these partitions to its transaction, and otherwise refuses its waiting
+     * batches (KIP-890).
      *
      * @param catchUp completes when the replica has everything that was committed before the call
      */
@@ -162,7 +165,7 @@ public final class TransactionGate {
         });
     }
 
-    /** Runs a query for the partitions with waiting batches. If it is refused, so are these batches. */
+    /** Runs {@code query} for the partitions that have waiting batches. If the query is refused, those batches fail. */
     private void resolveWaitingBatches(
             long producerId,
             short epoch,
@@ -213,10 +216,10 @@ public final class TransactionGate {
     }
 
     /**
-     * Aborts an open transaction on behalf of its producer, which may commit it concurrently. The reply to a command
-     * does not say which came first, so the outcome is read from the replica.
+     * Aborts an open transaction on behalf of its producer. The producer may be committing concurrently, and the
+     * command's reply does not say which side won, so the outcome is read from the replica.
      *
-     * @param command sends the command that aborts the transaction; not called if it is decided already
+     * @param command sends the abort command; not called if the transaction is already decided
      * @return empty only if the transaction is aborted
      */
     public CompletableFuture<Optional<Refusal>> abort(Transaction open, Runnable command) {
@@ -260,8 +263,8 @@ public final class TransactionGate {
     }
 
     /**
-     * Fails with the refusal, but replaces UNKNOWN_PRODUCER. In a produce response, that error would mean that the
-     * partition has lost the producer's state.
+     * Returns a future that fails with the refusal. UNKNOWN_PRODUCER is replaced, because in a produce response it
+     * would mean that the partition has lost the producer's state.
      */
     private static CompletableFuture<Long> refused(TransactionReply.Refused refused) {
         Refusal refusal = refused.refusal();
@@ -311,7 +314,10 @@ public final class TransactionGate {
                         executor);
     }
 
-    /** The number of the writer's transaction, or a refusal; empty if the replica may be lagging. */
+    /**
+     * Returns the number of the writer's transaction, or a failed future if the batch is refused. Returns empty if the
+     * local replica may be too stale to decide.
+     */
     private Optional<CompletableFuture<Long>> find(Writer writer) {
         CompletableFuture<TransactionReply> enlisted = enlisting.get(writer);
         return images.transactions()

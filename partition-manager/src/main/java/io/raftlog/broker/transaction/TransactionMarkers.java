@@ -18,9 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * Writes the markers of decided transactions to the partitions that this node leads, and reports them to the metadata
- * group. It works from this node's replica of the transactions, so no request is needed, and a new leader finds what
- * its predecessor left undone.
+ * Writes the markers of committed and aborted transactions to the partitions that this node leads, and reports them to
+ * the metadata group. The work is derived from this node's replica of the transaction state, so there is no
+ * WriteTxnMarkers request, and a new partition leader writes any markers that are still missing.
  *
  * <p>Thread-safe.
  */
@@ -30,14 +30,16 @@ public final class TransactionMarkers {
 
     private static final Duration IDLE_INTERVAL = Duration.ofSeconds(1);
 
-    /** The group coordinator's part in a transaction. */
+    /** Ends the part of a transaction that consists of consumer offsets. The group coordinator implements it. */
     @FunctionalInterface
     public interface TransactionalOffsets {
         /** Commits or aborts the offsets of a producer's transaction. Fails unless this node is the coordinator. */
         CompletableFuture<Void> end(long producerId, short producerEpoch, boolean committed);
     }
 
-    /** @param partition empty for the offsets that were committed in the transaction */
+    /**
+     * @param partition the partition that gets the marker; empty for the marker of the transaction's consumer offsets
+     */
     private record Marker(String id, long number, Optional<PartitionId> partition) {}
 
     private final LatestMetadata images;
@@ -125,7 +127,8 @@ public final class TransactionMarkers {
     }
 
     /**
-     * If the report is lost, the next pass finds the transaction unchanged, writes no second marker, and reports again.
+     * Reports a written marker to the metadata group. If the report is lost, the next pass repeats it without writing a
+     * second marker.
      */
     private void report(Marker marker) {
         commands.send(TransactionChanges.finished(

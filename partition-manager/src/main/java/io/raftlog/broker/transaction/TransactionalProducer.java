@@ -9,7 +9,7 @@ import io.raftlog.protocol.v1.Transaction;
  * <p>Immutable.
  */
 public record TransactionalProducer(String transactionalId, long id, short epoch) {
-    /** The identity of a producer that does not have one yet. */
+    /** Returns the placeholder for a producer that has no producer id and epoch yet. */
     public static TransactionalProducer uninitialized(String transactionalId) {
         return new TransactionalProducer(transactionalId, -1, (short) -1);
     }

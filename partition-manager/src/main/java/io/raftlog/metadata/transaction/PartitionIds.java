@@ -19,7 +19,7 @@ public final class PartitionIds {
                 .build();
     }
 
-    /** Sorted, so that all nodes write identical snapshots. */
+    /** Converts the partitions in sorted order, so that all nodes write identical snapshots. */
     public static List<Partition> toProto(Set<PartitionId> partitions) {
         return partitions.stream()
                 .sorted(Comparator.comparing(PartitionId::asUuid))

@@ -13,7 +13,7 @@ import java.util.function.Predicate;
  * @param producerId shared by the successive producers with this transactional id
  * @param epoch the epoch of the current producer; earlier epochs are fenced
  * @param previousEpoch the epoch that the current producer had before its last bump; -1 for none (KIP-360, KIP-890)
- * @param previousProducerId the id used before this one, whose epochs were exhausted; -1 for none
+ * @param previousProducerId the previous producer id, whose epochs were exhausted; -1 for none
  * @param number the sequence number of the id's latest transaction
  * @param partitions the partitions in the transaction; once it is decided, those that still lack their marker
  * @param offsets whether the transaction includes consumer offsets; once it is decided, whether these still have to be
@@ -83,7 +83,8 @@ public record Transaction(
     }
 
     /**
-     * Whether the current producer had this identity before its last bump. It may not have received the new one yet.
+     * Whether this was the producer's id and epoch before the last epoch bump. A producer that missed the response
+     * still uses them.
      */
     boolean isPreviousIdentity(long oldProducerId, short oldEpoch) {
         return previousEpoch != NO_EPOCH
@@ -91,7 +92,7 @@ public record Transaction(
                 && oldProducerId == (epoch == 0 ? previousProducerId : producerId);
     }
 
-    /** The same id with another producer, or another epoch of its producer. */
+    /** Returns the state after InitProducerId has assigned a new producer id or epoch. */
     Transaction reinitialized(long newProducerId, short newEpoch, short before, int newTimeoutMs, long nowMs) {
         return new Transaction(
                 id,
@@ -140,7 +141,7 @@ public record Transaction(
         return decided(commit ? Phase.PREPARE_COMMIT : Phase.PREPARE_ABORT, nextEpoch(), epoch, nowMs);
     }
 
-    /** Aborts the transaction, and fences its producer with an epoch that no producer gets. */
+    /** Aborts the transaction, and fences its producer by bumping the epoch without returning it to any producer. */
     Transaction abortedAndFenced(long nowMs) {
         return decided(Phase.PREPARE_ABORT, nextEpoch(), NO_EPOCH, nowMs);
     }

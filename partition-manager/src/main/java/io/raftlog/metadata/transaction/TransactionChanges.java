@@ -12,7 +12,10 @@ import io.raftlog.model.PartitionId;
 import java.util.List;
 import java.util.Set;
 
-/** Factories for the commands of the transaction coordinator, which {@code transaction.proto} documents. */
+/**
+ * Factory methods for the commands of the transaction coordinator. The commands are documented in
+ * {@code transaction.proto}.
+ */
 public final class TransactionChanges {
     private TransactionChanges() {}
 

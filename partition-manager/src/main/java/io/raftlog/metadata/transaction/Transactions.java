@@ -28,13 +28,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All transactional ids of a cluster. A command is decided when it is applied, in the order of the Raft log: so nothing
- * is ever pending, and every reply is final.
+ * The state of all transactional ids of a cluster. Each command is validated when it is applied, in Raft log order, so
+ * there are no pending state transitions and every reply is final.
  *
  * <p>Changed by the apply thread of the metadata group alone; any thread may read.
  */
 public final class Transactions {
-    /** The heap that an id needs besides its text: the record, and its entries in the maps. */
+    /** The heap overhead of one transactional id, excluding its characters: the record and its map entries. */
     private static final long ID_OVERHEAD_BYTES = 250;
 
     private static final TransactionReply DONE = new TransactionReply.Done();
@@ -94,7 +94,7 @@ public final class Transactions {
     }
 
     /**
-     * Whether a producer has an open transaction that includes what it is about to write; changes nothing.
+     * Verifies that the producer has an open transaction that covers its next write. Does not change any state.
      *
      * @param includes tests whether the open transaction includes the write
      */
@@ -105,7 +105,7 @@ public final class Transactions {
                         ? DONE
                         : refused(
                                 ErrorCode.INVALID_TRANSACTION_STATE,
-                                "transactional id " + id + " has no open transaction to which this was added"));
+                                "transactional id " + id + " has no open transaction that includes this write"));
     }
 
     /**
@@ -151,13 +151,14 @@ public final class Transactions {
             return concurrentTransaction(current);
         }
         if (current.phase() == Phase.ONGOING) {
-            // A producer that bumps its own epoch gets the new one when it retries (KIP-360).
+            // If the producer is bumping its own epoch, remember the old epoch, so that its retry is accepted
+            // (KIP-360).
             boolean bumpsOwnEpoch = begin.getProducerId() == current.producerId() && epoch == current.epoch();
             put(bumpsOwnEpoch ? current.ended(false, begin.getNowMs()) : current.abortedAndFenced(begin.getNowMs()));
             return concurrentTransaction(current);
         }
         if (epoch != NO_EPOCH && epoch != current.epoch() && current.epoch() != Short.MAX_VALUE) {
-            // A retry: the response with the new epoch was lost.
+            // This is a retry after the response with the new epoch was lost.
             return begun(current.reinitialized(
                     current.producerId(),
                     current.epoch(),
@@ -177,7 +178,7 @@ public final class Transactions {
                                 begin.getNowMs()));
     }
 
-    /** Whether the producer is new, has the current epoch, or retries an epoch bump. */
+    /** Whether the request comes from a new producer, from the current epoch, or is the retry of an epoch bump. */
     private static boolean mayBegin(BeginTransactions begin, short epoch, Transaction current) {
         return begin.getProducerId() == NO_PRODUCER
                 || (begin.getProducerId() == current.producerId() && epoch == current.epoch())

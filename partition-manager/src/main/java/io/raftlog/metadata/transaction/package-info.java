@@ -1,6 +1,6 @@
 /**
- * The transaction coordinator: a state machine in the metadata group. Every node has a copy, and the leaders of
- * partitions write the markers of transactions that they see decided there.
+ * The state machine of the transaction coordinator, replicated by the metadata group. Every node has a copy, from which
+ * partition leaders learn which transaction markers to write.
  */
 @NullMarked
 package io.raftlog.metadata.transaction;

@@ -6,8 +6,8 @@ import io.raftlog.client.routing.Failure;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.AbortTransactionRequest;
-import io.raftlog.protocol.v1.AwaitGroupNewsRequest;
-import io.raftlog.protocol.v1.AwaitGroupNewsResponse;
+import io.raftlog.protocol.v1.AwaitAssignmentChangeRequest;
+import io.raftlog.protocol.v1.AwaitAssignmentChangeResponse;
 import io.raftlog.protocol.v1.BeginTransactionRequest;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
 import io.raftlog.protocol.v1.FetchOffsetsRequest;
@@ -88,13 +88,13 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
 
     @Override
     public CompletableFuture<Boolean> awaitAssignmentChange(MemberProfile member, Duration maxWait) {
-        AwaitGroupNewsRequest request = AwaitGroupNewsRequest.newBuilder()
+        AwaitAssignmentChangeRequest request = AwaitAssignmentChangeRequest.newBuilder()
                 .setGroupId(member.groupId())
                 .setMemberId(ByteStrings.of(member.memberId()))
                 .setMaxWaitMs(Math.toIntExact(maxWait.toMillis()))
                 .build();
-        return router.pollCoordinator(GroupsGrpc.getAwaitGroupNewsMethod(), request, maxWait.plus(HEARTBEAT_TIMEOUT))
-                .thenApply(AwaitGroupNewsResponse::getNews);
+        return router.pollCoordinator(GroupsGrpc.getAwaitAssignmentChangeMethod(), request, maxWait.plus(HEARTBEAT_TIMEOUT))
+                .thenApply(AwaitAssignmentChangeResponse::getChanged);
     }
 
     @Override

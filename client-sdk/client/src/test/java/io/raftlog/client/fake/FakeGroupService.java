@@ -18,8 +18,8 @@ import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AssignedTopic;
 import io.raftlog.protocol.v1.Assignment;
-import io.raftlog.protocol.v1.AwaitGroupNewsRequest;
-import io.raftlog.protocol.v1.AwaitGroupNewsResponse;
+import io.raftlog.protocol.v1.AwaitAssignmentChangeRequest;
+import io.raftlog.protocol.v1.AwaitAssignmentChangeResponse;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
 import io.raftlog.protocol.v1.CommitOffsetsResponse;
 import io.raftlog.protocol.v1.CommittedPartition;
@@ -115,7 +115,7 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
     }
 
     @Override
-    public void awaitGroupNews(AwaitGroupNewsRequest request, StreamObserver<AwaitGroupNewsResponse> out) {
+    public void awaitAssignmentChange(AwaitAssignmentChangeRequest request, StreamObserver<AwaitAssignmentChangeResponse> out) {
         MemberProfile profile =
                 new MemberProfile(request.getGroupId(), ByteStrings.uuid(request.getMemberId()), "", "", SESSION);
         Duration maxWait = Duration.ofMillis(request.getMaxWaitMs());
@@ -125,8 +125,8 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
                         .awaitAssignmentChange(profile, maxWait)
                         .copy()
                         .completeOnTimeout(false, maxWait.toMillis(), TimeUnit.MILLISECONDS),
-                changed -> AwaitGroupNewsResponse.newBuilder().setNews(changed).build(),
-                error -> AwaitGroupNewsResponse.newBuilder().setError(error).build());
+                changed -> AwaitAssignmentChangeResponse.newBuilder().setChanged(changed).build(),
+                error -> AwaitAssignmentChangeResponse.newBuilder().setError(error).build());
     }
 
     @Override

@@ -19,12 +19,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 
 /**
- * The groups of a Raft host.
+ * Implements {@link RaftGroups} on top of a {@link RaftHost}.
  *
  * <p>Thread-safe.
  *
  * @param ownAddress where other nodes reach this node's Raft port
- * @param isRunningPeer whether a node id belongs to another node that may lead
+ * @param isRunningPeer tests whether a node is a peer that is running and eligible for leadership
  */
 public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isRunningPeer) implements RaftGroups {
     @Override

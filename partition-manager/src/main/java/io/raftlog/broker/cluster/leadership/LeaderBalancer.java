@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership of the partitions that this node leads to their preferred leaders, one at a time, as soon as
- * these are alive and caught up. This spreads the leaders again after topics were created and after nodes came back.
+ * Transfers leadership of the partitions that this node leads to their preferred leaders, one partition at a time, once
+ * the preferred leader is alive and caught up. This rebalances leadership after topic creation and node restarts.
  *
  * <p>Confined to one thread.
  */
@@ -36,8 +36,8 @@ public final class LeaderBalancer {
 
     private static final int FAILURE_BACKOFF_PASSES = 10;
     /**
-     * A node that hands leadership back within this many passes is probably about to stop, so the next transfer of that
-     * partition is delayed.
+     * If leadership of a partition returns to this node within this many passes, the preferred leader is probably
+     * shutting down, so the next transfer is delayed.
      */
     private static final int RETURN_WINDOW_PASSES = 30;
 
@@ -49,7 +49,10 @@ public final class LeaderBalancer {
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
     private final Consumer<PartitionId> appendNoOp;
-    /** For how many passes in a row a partition's preferred leader could have taken over; negative during a backoff. */
+    /**
+     * The number of consecutive passes in which each partition's preferred leader was eligible. The count is negative
+     * during a backoff.
+     */
     private final Map<UUID, Integer> eligiblePasses = new HashMap<>();
     /** How many passes ago the leadership of a partition was transferred. */
     private final Map<UUID, Integer> passesSinceTransfer = new HashMap<>();
@@ -58,8 +61,8 @@ public final class LeaderBalancer {
 
     /**
      * @param contactTimeout a follower counts as alive if it responded within this time
-     * @param mayLead nodes that may get leadership
-     * @param appendNoOp appends an entry without effect to a partition
+     * @param mayLead tests whether a node is eligible for leadership
+     * @param appendNoOp appends a no-op entry to a partition's Raft log
      */
     public LeaderBalancer(
             int nodeId,
@@ -76,7 +79,7 @@ public final class LeaderBalancer {
         this.appendNoOp = appendNoOp;
     }
 
-    /** Checks every partition. Ends with the first transfer that fails. */
+    /** Runs one pass over all partitions. The pass stops at the first failed transfer. */
     public void run() throws InterruptedException {
         Set<UUID> open = groups.open();
         eligiblePasses.keySet().retainAll(open);
@@ -103,7 +106,8 @@ public final class LeaderBalancer {
     }
 
     /**
-     * A replica that is being removed must not get leadership back, and one that is being added may have no vote yet.
+     * Returns whether the preferred replica is being reassigned. Such a replica must not become leader: it is either
+     * being removed, or being added and possibly not a voter yet.
      */
     private boolean isMoving(PartitionId id, int preferred) {
         return images.get()
@@ -113,7 +117,7 @@ public final class LeaderBalancer {
                 .isPresent();
     }
 
-    /** Whether this node leads a partition whose preferred leader could take over. */
+    /** Returns whether this node leads the partition and the preferred leader is ready to take over. */
     private boolean mayTakeOver(PartitionId id, int preferred) {
         if (preferred == nodeId || !mayLead.test(preferred)) {
             // These checks come first, because reading a group's status costs a hundred times as much.

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeadershipHandover {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipHandover.class);
-    /** Each transfer costs an election. */
+    /** Transfers are limited, because each one causes an election. */
     private static final int MAX_CONCURRENT_TRANSFERS = 8;
 
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
@@ -34,14 +34,14 @@ public final class LeadershipHandover {
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
     /**
-     * The transfers tried so far. None is repeated: either the successor failed, or it is stopping as well and handed
-     * the leadership back.
+     * The transfers attempted so far. A transfer is never retried: if this node still leads the group, the successor
+     * has either failed or is also stopping and has returned the leadership.
      */
     private final Set<Transfer> tried = new HashSet<>();
 
     /**
      * @param contactTimeout a follower counts as alive if it responded within this time
-     * @param mayLead nodes that can serve as leader
+     * @param mayLead tests whether a node is eligible for leadership
      */
     public LeadershipHandover(RaftGroups groups, Duration contactTimeout, IntPredicate mayLead) {
         this.groups = groups;
@@ -64,7 +64,7 @@ public final class LeadershipHandover {
     }
 
     /**
-     * Returns once this node leads nothing that another node could lead, or after the timeout.
+     * Transfers leadership until no group led by this node has an eligible successor, or until the timeout expires.
      *
      * @return how many groups were handed over
      */

@@ -14,7 +14,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The Raft groups of this node, as its background tasks need them; see {@link io.raftlog.raft.host.RaftHost}.
+ * The operations on this node's Raft groups that the background tasks use. See {@link io.raftlog.raft.host.RaftHost}
+ * for their semantics.
  *
  * <p>Thread-safe.
  */

@@ -34,7 +34,7 @@ public final class RefusalHandover {
      * @param diskLow whether this node refuses new records for lack of disk space
      * @param ready whether this node is ready
      * @param contactTimeout a follower counts as alive if it responded within this time
-     * @param mayLead nodes that accept new records; others would hand the leadership back
+     * @param mayLead tests whether a node accepts new records; any other node would transfer the leadership back
      */
     public RefusalHandover(
             BooleanSupplier diskLow,

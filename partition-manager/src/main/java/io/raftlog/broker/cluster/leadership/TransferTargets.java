@@ -7,12 +7,12 @@ import java.util.stream.Stream;
 
 /** Chooses followers that can take over leadership without a noticeable pause for writers. */
 public final class TransferTargets {
-    /** A leader under load is always a few entries ahead. */
+    /** Some lag is tolerated, because a leader under load is always a few entries ahead of its followers. */
     private static final int MAX_LAG_ENTRIES = 16;
 
     private TransferTargets() {}
 
-    /** The followers that responded recently and have little lag, the least lag first. */
+    /** Returns the followers that responded recently and are nearly caught up, in ascending order of lag. */
     public static Stream<RaftGroupStatus.Follower> caughtUp(RaftGroupStatus status, Duration contactTimeout) {
         return status.followers().stream()
                 .filter(follower -> follower.entriesBehind() <= MAX_LAG_ENTRIES)

@@ -23,7 +23,7 @@ public final class LevelRaiser {
     }
 
     /**
-     * The command to propose now, if any.
+     * Returns the command that raises the level, or empty if the level must not be raised yet.
      *
      * @param leads whether this node leads the metadata group; the one-day delay restarts with each new leader
      */

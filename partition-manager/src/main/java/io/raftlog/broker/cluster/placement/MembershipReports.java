@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports to the metadata group what this node has done to its replicas. A report is repeated until this node's copy of
- * the metadata shows its effect, so no caller waits for the reply.
+ * Reports changes of this node's replicas to the metadata group. Callers do not wait for the reply: they repeat a
+ * report until the local copy of the metadata reflects it.
  *
  * <p>Thread-safe.
  */

@@ -20,26 +20,26 @@ import org.slf4j.LoggerFactory;
 public final class MetadataReplica {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataReplica.class);
 
-    /** What to do next. */
+    /** The state of the replica, which determines the next step of the registration. */
     enum State {
         /** The replica is open. */
         OPEN,
         /** It is not known yet whether the cluster has been founded. */
         WAITING,
-        /** The cluster exists: this node must be added to the group. */
+        /** The cluster already exists, and this node must be added to the metadata group. */
         OUTSIDE,
-        /** The replica is lost or damaged. The node must report that before it can be added again. */
+        /** The replica is lost or damaged. The node must report the loss before it can be added to the group again. */
         LOST
     }
 
-    /** The metadata group, on this node's Raft host and on others. */
+    /** The operations on this node's replica of the metadata group. */
     interface Group {
         boolean isOpen();
 
         /** Whether this node has a replica that can be opened. */
         boolean exists();
 
-        /** Whether the replica was open on this node before. If it was and its files are gone, its votes are lost. */
+        /** Whether this node has ever opened the replica. If it has and the files are gone, its Raft state is lost. */
         boolean wasOpened();
 
         /** Deletes the replica's files, even if they are quarantined. */
@@ -106,7 +106,7 @@ public final class MetadataReplica {
         return founder && !joined ? prepareFirstStart() : State.OUTSIDE;
     }
 
-    /** Whether this node is the only founder, and so knows no other node that has the metadata. */
+    /** Whether this node is the only founding node, in which case it knows no peer to recover the metadata from. */
     boolean isOnlyFounder() {
         return otherFounders.isEmpty();
     }
@@ -127,8 +127,8 @@ public final class MetadataReplica {
             switch (probe.apply(other)) {
                 case WRITTEN -> {
                     LOG.warn(
-                            "the cluster has been founded (node {} has its metadata), and nothing of it is here: this node"
-                                    + " requests to be added again",
+                            "the cluster has been founded (node {} has its metadata), but this node has no replica"
+                                    + " of it; requesting to be added again",
                             other.nodeId());
                     return State.OUTSIDE;
                 }

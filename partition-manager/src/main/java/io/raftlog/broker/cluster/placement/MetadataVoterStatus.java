@@ -9,8 +9,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Whether this node is a voter of the metadata group. A registered node becomes one after it has caught up; until then
- * the metadata tolerates fewer failures than the number of nodes suggests.
+ * Reports a notice while this node is not a voter of the metadata group. A registered node becomes a voter only after
+ * it has caught up. Until then, the group tolerates fewer failures than the number of nodes suggests.
  *
  * <p>Thread-safe.
  */
@@ -37,7 +37,7 @@ public final class MetadataVoterStatus {
                         ErrorCode.NOT_READY,
                         "node " + nodeId
                                 + " is not a voter of the metadata group yet: it will be once it has caught up",
-                        "nothing is to be done, but do not stop another node before",
+                        "no action is needed, but do not stop another node until then",
                         false));
     }
 }

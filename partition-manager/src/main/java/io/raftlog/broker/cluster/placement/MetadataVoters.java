@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the registered nodes the voters of the metadata group, while this node leads it. One change at a time: removals
- * first, then the first node that is ready to be added. A founding node is a voter even before it has registered.
+ * Keeps the voters of the metadata group in sync with the registered nodes. It acts only on the group's leader, and
+ * makes one membership change at a time, removals before additions. A founding node is a voter even before it has
+ * registered.
  *
  * <p>Confined to one thread.
  */
@@ -60,7 +61,7 @@ public final class MetadataVoters {
         this.joinReadiness = new JoinReadiness(groups);
     }
 
-    /** Makes the next change, if there is one. Returns when to run again. */
+    /** Starts the next membership change, if one is needed. Returns the delay before the next run. */
     public Duration run(MetadataImage image) {
         Optional<RaftGroupStatus> status = groups.status(group).filter(RaftGroupStatus::leaderReady);
         Optional<RaftGroupMembership> members = groups.membership(group).filter(RaftGroupMembership::settled);
@@ -89,7 +90,7 @@ public final class MetadataVoters {
             }
             Set<Integer> more = new TreeSet<>(voters);
             more.add(joining);
-            // An unreachable node must not block the others.
+            // If this node cannot be added yet, try the next one, so that an unreachable node blocks no others.
             if (change(more, voters, image)) {
                 return;
             }
@@ -108,7 +109,7 @@ public final class MetadataVoters {
                 .ifPresent(successor -> groups.transferLeadership(group, successor.nodeId(), TRANSFER_TIMEOUT));
     }
 
-    /** Returns whether the change was started; it is not if the new node is not ready. */
+    /** Starts a membership change. Returns false if the node to be added is not ready yet. */
     private boolean change(Set<Integer> voters, Set<Integer> now, MetadataImage image) {
         List<RaftMember> members = new ArrayList<>();
         for (int id : voters) {

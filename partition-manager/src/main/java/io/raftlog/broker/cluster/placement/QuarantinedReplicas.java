@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * The quarantined replicas of this node, for its status.
+ * Reports the quarantined replicas of this node in the node's status.
  *
  * <p>Thread-safe.
  */
@@ -70,21 +70,22 @@ public final class QuarantinedReplicas {
         return new StatusNotice(
                 ErrorCode.REPLICA_QUARANTINED,
                 rebuild.map(step -> what + "; " + progress(step)).orElse(what),
-                rebuild.isPresent() ? "nothing is to be done; see how far it is: raftlog partition list" : hint(),
+                rebuild.isPresent() ? "no action is needed; see the progress: raftlog partition list" : hint(),
                 false);
     }
 
     private static String progress(Reassignment rebuild) {
         return switch (rebuild.phase()) {
-            case REMOVING -> "it is being rebuilt: it is removed from its group as soon as the others are a majority";
+            case REMOVING -> "it is being rebuilt: it is removed from its group as soon as the other replicas form a"
+                    + " quorum";
             case WIPING, QUEUED ->
-                "it is being rebuilt: what it held is deleted, and it waits for a free slot to be copied";
+                "it is being rebuilt: its data is deleted, and the copy is queued";
             case ADDING, REVERTING -> "it is being rebuilt: the partition's leader copies its data to it";
         };
     }
 
     private String hint() {
-        return "it is rebuilt from the others as soon as a majority of the partition's replicas is whole; what is left of"
-                + " it is kept in " + raftDirectory.resolve("quarantined") + " until then";
+        return "it is rebuilt as soon as a majority of the partition's replicas is intact; its files are kept"
+                + " in " + raftDirectory.resolve("quarantined") + " until then";
     }
 }

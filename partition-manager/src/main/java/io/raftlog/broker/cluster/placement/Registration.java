@@ -41,7 +41,7 @@ public final class Registration {
     private boolean warned;
     private String lastWaitReason = "";
 
-    /** @param replica this node's replica of the metadata, opened here if it is not open */
+    /** @param replica this node's replica of the metadata group, which the registration opens if necessary */
     public Registration(
             RegisteredNode node,
             MetadataReplica replica,
@@ -71,8 +71,8 @@ public final class Registration {
     public NodeStartException removed() {
         return new NodeStartException(
                 ErrorCode.WRONG_DATA_DIRECTORY,
-                "node " + node.nodeId() + " was removed from the cluster; what is in its data directory is void",
-                "to have it join again, give it an empty data.dir");
+                "node " + node.nodeId() + " was removed from the cluster; its data directory is obsolete",
+                "to rejoin the cluster, start it with an empty data.dir");
     }
 
     private static NodeStartException metadataLost() {
@@ -80,7 +80,7 @@ public final class Registration {
                 ErrorCode.REPLICA_QUARANTINED,
                 "this node's metadata is lost or cannot be trusted, and it knows of no other node that has it",
                 "restore the data directory from a copy; if the cluster has other nodes, name them in cluster.nodes. The"
-                        + " node's log says what is wrong; what is left is kept in raft/quarantined of data.dir");
+                        + " node's log says what is wrong; the remaining files are in raft/quarantined of data.dir");
     }
 
     /** Tries once to register. Returns the delay before the next attempt. */
@@ -118,7 +118,7 @@ public final class Registration {
             if (!warned) {
                 warned = true;
                 LOG.warn(
-                        "the metadata group does not answer yet ({}); waiting for a majority of its nodes",
+                        "the metadata group is not responding yet ({}); waiting for a majority of its nodes",
                         String.valueOf(e instanceof ExecutionException ? e.getCause() : e));
             }
         } catch (IOException e) {
@@ -129,8 +129,8 @@ public final class Registration {
 
     /** Raises a new cluster to the highest level, because it has no data that an older version would have to read. */
     private void raiseNewCluster() throws InterruptedException, ExecutionException, TimeoutException {
-        // Check with a barrier that the cluster is new: raising the level would halt the older nodes of an existing
-        // cluster.
+        // Confirm with a barrier that the cluster is really new. In an existing cluster, raising the level would halt
+        // the nodes that run an older version.
         boolean isNew = images.latest().version() == 0
                 && propose(Commands.barrier()) instanceof MetadataReply.Done done
                 && done.version() == 0;

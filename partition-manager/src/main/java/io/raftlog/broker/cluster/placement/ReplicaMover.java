@@ -42,7 +42,7 @@ public final class ReplicaMover {
     private final Consumer<Command> reports;
     private final Duration contactTimeout;
     private final JoinReadiness joinReadiness;
-    /** The last attempt for each group, so that a repeated one is logged once. */
+    /** The last message logged for each group, so that retries do not repeat it. */
     private final Map<UUID, String> lastLogged = new HashMap<>();
 
     /** @param contactTimeout a follower counts as alive if it responded within this time */
@@ -54,7 +54,7 @@ public final class ReplicaMover {
         this.joinReadiness = new JoinReadiness(groups);
     }
 
-    /** Returns when to run again. */
+    /** Advances every reassignment. Returns the delay before the next run. */
     public Duration run(MetadataImage image) {
         Map<PartitionId, Reassignment> reassignments = image.membership().reassignments();
         reassignments.values().forEach(step -> advance(step, image));
@@ -87,7 +87,10 @@ public final class ReplicaMover {
         }
     }
 
-    /** Makes the next change towards these voters. If they are the voters already, reports the step as done. */
+    /**
+     * Makes the next membership change towards the {@code wanted} voters, or reports the step as done if the group
+     * already has them.
+     */
     private void towards(
             List<Integer> wanted,
             Reassignment step,

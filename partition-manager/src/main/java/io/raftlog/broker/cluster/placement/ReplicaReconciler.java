@@ -50,7 +50,7 @@ public final class ReplicaReconciler {
     private final LocalReplicas replicas;
     private final NewReplicas newReplicas;
     private final Consumer<Command> reports;
-    /** The last failure of each group, so that a repeated one is logged once. */
+    /** The last failure of each group, so that a recurring failure is logged only once. */
     private final Map<UUID, String> failing = new HashMap<>();
 
     private final Set<UUID> unknownGroups = new HashSet<>();
@@ -59,14 +59,14 @@ public final class ReplicaReconciler {
      */
     private Set<UUID> alreadyOpen = Set.of();
 
-    /** The replicas on this node that had no entry at the start of the pass, according to the metadata. */
+    /** The replicas on this node that had never held an entry at the start of the pass, according to the metadata. */
     private Set<PartitionId> blank = Set.of();
 
     private boolean settled;
 
     /**
      * @param latest the current metadata
-     * @param reports receives what was done to replicas that are being added or removed
+     * @param reports receives the commands that report the progress of replicas that are being added or removed
      */
     public ReplicaReconciler(
             int nodeId,
@@ -132,7 +132,10 @@ public final class ReplicaReconciler {
         return settled;
     }
 
-    /** Open groups, and files without an open group, which a crash may leave behind. */
+    /**
+     * Returns the partition groups on this node: those that are open or quarantined, and those of which only files
+     * exist, for example after a crash.
+     */
     private Set<UUID> present() {
         Set<UUID> present = new HashSet<>(groups.open());
         present.addAll(groups.quarantined().keySet());
@@ -168,7 +171,7 @@ public final class ReplicaReconciler {
         return blank.contains(id) ? newReplicas.open(id) : ReplicaHistory.HELD_ENTRIES;
     }
 
-    /** Handles a replica that is being added on this node. A replica that must not be opened yet is left as it is. */
+    /** Performs this node's part of a reassignment in which it is the incoming replica. */
     private void applyReassignment(Reassignment reassignment, String name, List<RaftMember> members) {
         UUID group = reassignment.partition().asUuid();
         switch (reassignment.phase()) {
@@ -183,7 +186,7 @@ public final class ReplicaReconciler {
         }
     }
 
-    /** Returns false if the replica is quarantined: another attempt would not help. */
+    /** Opens a replica. Returns false only if it is quarantined, in which case a retry would not help. */
     private boolean open(UUID group, String name, OpenAction action) {
         if (alreadyOpen.contains(group)) {
             succeeded(group, name);
@@ -204,7 +207,10 @@ public final class ReplicaReconciler {
         return true;
     }
 
-    /** Returns whether the group is deleted. */
+    /**
+     * Deletes a group that is no longer assigned to this node, if the metadata allows it. Returns whether the group was
+     * deleted.
+     */
     private boolean close(UUID group, MetadataImage image) {
         PartitionId id = PartitionId.fromUuid(group);
         if (image.deletedTopics().contains(id.topicId())) {
@@ -212,7 +218,7 @@ public final class ReplicaReconciler {
         } else if (image.membership().hasLeft(id, nodeId)) {
             return delete(group, "that has left this node", () -> {});
         } else if (unknownGroups.add(group)) {
-            LOG.warn("the metadata knows nothing of group {}; it is kept", group);
+            LOG.warn("group {} is not in the metadata; keeping it", group);
         }
         return false;
     }
@@ -241,8 +247,8 @@ public final class ReplicaReconciler {
     }
 
     /**
-     * Reports the new replicas that now hold entries. After this report, an empty replica counts as having lost data,
-     * so a replica is reported only once its entries are durable.
+     * Reports the new replicas that have received their first entries. Once a replica is reported, finding it empty is
+     * treated as data loss, so it is reported only after its entries are durable.
      */
     private void reportBegun() {
         List<PartitionId> begun = new ArrayList<>();
@@ -259,7 +265,7 @@ public final class ReplicaReconciler {
     }
 
     /**
-     * Reports the replicas that have left this node and whose files are gone, including those deleted before a crash.
+     * Reports the replicas that were moved off this node and whose files have been deleted, possibly before a crash.
      */
     private void reportDeleted(Set<UUID> kept, MetadataImage image) {
         image.membership().departed().forEach((partition, nodeIds) -> {

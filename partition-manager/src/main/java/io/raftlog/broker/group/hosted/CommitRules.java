@@ -11,7 +11,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Decides which offsets the SDK's clients may commit. Kafka's library accepts any offset of any partition.
+ * Validates offset commits from SDK clients. Kafka's coordinator library alone would accept any offset for any
+ * partition.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -41,7 +42,7 @@ record CommitRules(GroupIndex index, Supplier<MetadataImage> image) {
         String memberId = commit.member().get().memberId().toString();
         if (!index.members(commit.groupId()).containsKey(memberId)
                 || index.owned(new MemberKey(commit.groupId(), memberId)).contains(offset.partition())) {
-            return Optional.empty(); // The library itself refuses a non-member.
+            return Optional.empty(); // The Kafka library rejects unknown members itself.
         }
         String owner = index.members(commit.groupId()).entrySet().stream()
                 .filter(other -> index.owned(new MemberKey(commit.groupId(), other.getKey()))

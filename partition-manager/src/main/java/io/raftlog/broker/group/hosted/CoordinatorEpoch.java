@@ -27,8 +27,8 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
 
 /**
- * One epoch of the group coordinator: Kafka's coordinator runtime, from becoming the leader to losing leadership. Each
- * epoch has a new runtime, so that no state of an earlier one remains.
+ * One epoch of the group coordinator, which lasts from gaining leadership to losing it. Each epoch has its own instance
+ * of Kafka's coordinator runtime, so that no state carries over from an earlier epoch.
  *
  * <p>Thread-safe, except {@link #close}, which one thread calls.
  */
@@ -51,7 +51,7 @@ final class CoordinatorEpoch implements AutoCloseable {
     private TopicsImage topics;
 
     /**
-     * Starts loading the group log. Until that is done every operation fails.
+     * Starts loading the group log. Every operation fails until loading has finished.
      *
      * @param image the group log at the start of the epoch
      * @param onFailure called when an append fails, which ends the epoch
@@ -101,13 +101,15 @@ final class CoordinatorEpoch implements AutoCloseable {
         return builder;
     }
 
-    /** Changes groups; completes once the change is on disk on a majority. */
+    /** Runs a write operation. The future completes once its records are on disk on a majority. */
     <T> CompletableFuture<T> write(
             String name, Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
         return runtime.scheduleWriteOperation(name, SHARD, shard -> shard.write(operation));
     }
 
-    /** As {@link #write}, in a producer's transaction: it takes effect only with {@link #endTransaction}. */
+    /**
+     * Runs a write operation in a producer's transaction. It takes effect only when {@link #endTransaction} commits.
+     */
     <T> CompletableFuture<T> write(
             String name,
             TransactionalProducer producer,
@@ -122,7 +124,10 @@ final class CoordinatorEpoch implements AutoCloseable {
                 ApiKeys.TXN_OFFSET_COMMIT.latestVersion());
     }
 
-    /** Ends a producer's transaction, as it was decided. Fails if its end has been reported already. */
+    /**
+     * Commits or aborts the pending offsets of a producer's transaction. Fails if the transaction has already been
+     * reported as ended.
+     */
     CompletableFuture<Void> endTransaction(long producerId, short producerEpoch, boolean committed) {
         return runtime.scheduleTransactionCompletion(
                 "end-transaction",
@@ -134,7 +139,9 @@ final class CoordinatorEpoch implements AutoCloseable {
                 (short) 0);
     }
 
-    /** @param operation gets the offset up to which the log is on disk on a majority */
+    /**
+     * @param operation receives the committed offset of the group log, up to which records are on disk on a majority
+     */
     <T> CompletableFuture<T> read(String name, BiFunction<GroupOperations, Long, T> operation) {
         return runtime.scheduleReadOperation(
                 name, SHARD, (shard, committed) -> operation.apply(shard.operations(), committed));
@@ -150,7 +157,10 @@ final class CoordinatorEpoch implements AutoCloseable {
         return number;
     }
 
-    /** Called when topics or settings of groups may have changed. Operations that begin afterwards see the change. */
+    /**
+     * Applies a metadata change to the topics and group configurations. Operations that start afterwards see the
+     * change.
+     */
     synchronized void update(MetadataImage metadata) {
         var changed = new TopicsImage(metadata);
         if (changed.version() > topics.version()) {

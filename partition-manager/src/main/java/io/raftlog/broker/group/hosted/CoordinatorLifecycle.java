@@ -42,7 +42,7 @@ final class CoordinatorLifecycle implements MetadataLeadership {
     private volatile long leading = NOT_LEADING;
 
     private volatile @Nullable CoordinatorEpoch epoch;
-    /** Why the coordinator did not start the last time; null if it did. */
+    /** The cause of the last failed start of the coordinator; null if the last start succeeded. */
     private volatile @Nullable Throwable startFailure;
     /** The epoch of the open coordinator. Used only by the lifecycle thread. */
     private long openEpoch = NOT_OPEN;
@@ -142,8 +142,8 @@ final class CoordinatorLifecycle implements MetadataLeadership {
     }
 
     /**
-     * Whether the producer's transaction is in this phase and includes offsets. The local replica is recent enough:
-     * this node leads the metadata group, so it has every acknowledged command.
+     * Returns whether the producer's transaction is in the given phase and includes consumer offsets. Reading the local
+     * replica is safe, because this node leads the metadata group and so has every acknowledged command.
      */
     private boolean hasOffsets(long producerId, short producerEpoch, Transaction.Phase phase) {
         return images.transactions()
@@ -156,7 +156,7 @@ final class CoordinatorLifecycle implements MetadataLeadership {
     private void restart(long id, GroupLog log, long epoch, Throwable failure) {
         if (leading == id && epoch == openEpoch) {
             LOG.warn("restarting the group coordinator: {}", failure.toString());
-            // All pending appends of the epoch fail one after the other, but it is replaced only once.
+            // Every pending append of the epoch fails and calls this method. Restart only for the first.
             openEpoch = NOT_OPEN;
             open(id, log);
         }

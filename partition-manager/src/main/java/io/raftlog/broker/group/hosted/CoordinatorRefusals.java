@@ -30,7 +30,7 @@ final class CoordinatorRefusals {
     private CoordinatorRefusals() {}
 
     /**
-     * Translates an exception of the library; empty if it is unexpected.
+     * Translates an exception of the Kafka library; empty if it is unexpected.
      *
      * @param applied whether the operation was applied in memory, so that it may still be committed
      */

@@ -4,7 +4,7 @@ import java.util.List;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 
-/** Copies of the library's results with one part replaced. */
+/** Creates copies of a {@link CoordinatorResult} with different records or a different response. */
 final class CoordinatorResults {
     private CoordinatorResults() {}
 

@@ -13,7 +13,7 @@ import org.apache.kafka.server.util.timer.SystemTimerReaper;
 import org.apache.kafka.server.util.timer.Timer;
 
 /**
- * The clock and threads of one coordinator epoch, closed with it.
+ * The clock and threads of one coordinator epoch. They are closed when the epoch ends.
  *
  * @param processor runs the operations on groups, one at a time
  * @param background loads the group log, and matches topic patterns

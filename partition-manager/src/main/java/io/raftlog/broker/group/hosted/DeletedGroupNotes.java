@@ -14,16 +14,16 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 
 /**
- * Deletes raftlog's {@linkplain GroupNote notes} of a group together with the group, whether the library's timer, a
- * user or the loss of its last offset deletes it. Notes that remained would show a group that cannot be deleted, and
- * would be mistaken for the notes of a later group with the same name.
+ * Deletes a group's {@linkplain GroupNote notes} when the group is deleted, whether by a timer of Kafka's coordinator
+ * library, by a user, or by the removal of its last offset. Leftover notes would make the group appear to still exist,
+ * and would be inherited by a later group with the same name.
  *
  * <p>Confined to the coordinator's thread.
  */
 record DeletedGroupNotes(GroupIndex index) {
     private record OffsetKey(String topic, int partition) {}
 
-    /** The same result, with tombstones for the notes of groups that no longer exist after it. */
+    /** Returns the result with added tombstones for the notes of the groups that it deletes. */
     <T> CoordinatorResult<T, CoordinatorRecord> clear(CoordinatorResult<T, CoordinatorRecord> result) {
         Set<String> deleted = deletedBy(result.records());
         if (deleted.isEmpty()) {
@@ -40,10 +40,10 @@ record DeletedGroupNotes(GroupIndex index) {
         return CoordinatorResults.withRecords(result, records);
     }
 
-    /** The groups that these records change and that no longer exist afterwards. */
+    /** Returns the ids of the groups that no longer exist once these records are applied. */
     private Set<String> deletedBy(List<CoordinatorRecord> records) {
         if (records.stream().allMatch(record -> record.value() != null)) {
-            return Set.of(); // The usual case.
+            return Set.of(); // No tombstones, so no group is deleted.
         }
         Set<String> deleted = new HashSet<>();
         Map<String, Boolean> hasMetadata = new HashMap<>();

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps groups and offsets within their limits. At a limit it evicts the groups that have been idle longest, but only
- * those that Kafka would have deleted already: groups without members that have been unused for the offset retention
- * period. See {@code docs/design/groups.md}.
+ * Enforces the limits on the number of groups and offsets. When a limit is reached, the least recently used groups are
+ * evicted, but only if Kafka would already have expired them: they have no members and have been unused for the offset
+ * retention period. See {@code docs/design/groups.md}.
  *
  * <p>An operation is admitted as soon as enough groups can be evicted. The eviction runs afterwards as a separate
  * operation, so that its records do not count against the batch size limit of the admitted operation.
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 final class GroupCapacity {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCapacity.class);
     private static final long WARNING_INTERVAL_MS = Duration.ofMinutes(1).toMillis();
-    /** An eviction frees an extra hundredth of the limit, because each search for idle groups reads all groups. */
+    /** An eviction frees an additional 1% of the limit, so that the scan over all groups runs less often. */
     private static final int HEADROOM_DIVISOR = 100;
 
     private final GroupCoordinatorShard library;
@@ -47,8 +47,7 @@ final class GroupCapacity {
     private final Supplier<Set<String>> inTransactions;
 
     /**
-     * An upper bound on the number of groups. Only the library knows the exact number, and getting it takes a pass over
-     * all groups.
+     * An upper bound on the number of groups. The exact number is expensive, because it requires listing all groups.
      */
     private int groupsUpperBound = Integer.MAX_VALUE;
 
@@ -74,7 +73,10 @@ final class GroupCapacity {
         this.inTransactions = inTransactions;
     }
 
-    /** Call before an operation that may create the group. Throws {@link RequestException} if there is no room. */
+    /**
+     * Throws {@link RequestException} if creating the group would exceed the group limit. Must be called before any
+     * operation that may create the group.
+     */
     void requireRoomForGroup(String groupId) {
         if (index.exists(groupId)) {
             return;
@@ -121,7 +123,10 @@ final class GroupCapacity {
         return Math.max(0, Math.min(wanted, free));
     }
 
-    /** A transaction's offsets are counted only when it commits, so its commit may exceed the limit. */
+    /**
+     * Schedules an eviction if necessary. Transactional offsets are counted only when their transaction commits, so the
+     * commit may exceed the limit.
+     */
     void onTransactionEnded() {
         if (index.offsetCount() > limits.offsets()) {
             scheduleEviction();
@@ -163,8 +168,8 @@ final class GroupCapacity {
     }
 
     /**
-     * The groups that may be evicted, least recently used first. An empty group without offsets is left to the library,
-     * because its members may be about to join.
+     * Returns the groups that may be evicted, least recently used first. Empty groups without offsets are skipped:
+     * members may be about to join, and the Kafka library deletes such groups itself.
      */
     private List<String> evictable(List<ListedGroup> all) {
         long cutoffMs = time.milliseconds() - settings.offsetsRetention().toMillis();
@@ -182,7 +187,10 @@ final class GroupCapacity {
         return library.listGroups(List.of(), List.of(), Long.MAX_VALUE);
     }
 
-    /** Logs the reason, because most responses of Kafka's protocol cannot carry it. */
+    /**
+     * Logs the refusal and returns it as an exception. Most Kafka responses have no field for an error message, so the
+     * log is the only place that shows the reason.
+     */
     private RequestException refuse(Refusal refusal) {
         if (time.hiResClockMs() >= nextWarningMs) {
             nextWarningMs = time.hiResClockMs() + WARNING_INTERVAL_MS;

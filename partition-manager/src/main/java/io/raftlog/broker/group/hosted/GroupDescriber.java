@@ -42,11 +42,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes groups of all three protocols (classic, consumer, streams) in the terms of consumer groups.
  *
- * <p>Confined to the coordinator's thread. A {@code committed} parameter is the offset in the group log up to which
- * changes are visible.
+ * <p>Confined to the coordinator's thread. Each {@code committed} parameter is a group log offset; only changes up to
+ * that offset are visible.
  */
 final class GroupDescriber {
-    /** The library has only this assignor for streams groups. */
+    /** The Kafka library has only this assignor for streams groups. */
     private static final String STREAMS_ASSIGNOR = "sticky";
 
     private record LastHeartbeat(long atMs, GroupHeartbeatRequest request) {}
@@ -57,7 +57,7 @@ final class GroupDescriber {
     private final Supplier<MetadataImage> image;
     private final Time time;
 
-    /** The last heartbeat of each SDK member. These are not replicated, because no decision depends on them. */
+    /** The last heartbeat of each SDK member. They are only displayed, so they are not replicated. */
     private final Map<MemberKey, LastHeartbeat> heartbeats = new HashMap<>();
 
     GroupDescriber(
@@ -74,7 +74,7 @@ final class GroupDescriber {
     }
 
     void onHeartbeat(MemberKey member, GroupHeartbeatRequest request) {
-        // The subscription and the owned partitions can be large, and the library has both.
+        // Drop the subscription and the owned partitions: they can be large, and the Kafka library already stores them.
         GroupHeartbeatRequest retained =
                 request.toBuilder().clearSubscription().clearOwned().build();
         heartbeats.put(member, new LastHeartbeat(time.hiResClockMs(), retained));
@@ -195,7 +195,10 @@ final class GroupDescriber {
                 .toList();
     }
 
-    /** A task reads its partition of each source topic of its subtopology, unless the topic has fewer partitions. */
+    /**
+     * Returns the partitions that the given tasks read. Task N reads partition N of each source topic of its
+     * subtopology, if that partition exists.
+     */
     private List<AssignedTopic> taskPartitions(List<TaskIds> tasks, Map<String, List<String>> sources) {
         List<TopicPartition> partitions = new ArrayList<>();
         for (TaskIds ids : tasks) {
@@ -254,7 +257,7 @@ final class GroupDescriber {
         }
     }
 
-    /** The library does not describe a group that has never had members. */
+    /** Describes a group that has committed offsets but never had members, which the Kafka library does not do. */
     private Optional<GroupInfo.Builder> offsetsOnlyGroup(String groupId, long committed) {
         return offsets.all(groupId, Optional.empty(), committed).isEmpty()
                 ? Optional.empty()

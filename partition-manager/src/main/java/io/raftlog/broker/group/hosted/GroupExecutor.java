@@ -5,7 +5,8 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorExecutor;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 
 /**
- * Adds rebalance notes to the results of the library's background tasks, such as matching topics against a pattern.
+ * Adds rebalance notes to the results of the Kafka library's background tasks, such as matching topics against a
+ * pattern.
  *
  * <p>Confined to the coordinator's thread.
  */

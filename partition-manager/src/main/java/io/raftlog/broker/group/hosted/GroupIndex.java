@@ -43,16 +43,16 @@ import org.apache.kafka.timeline.TimelineInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index over the library's records: members and their partitions, offsets, and raftlog's own notes, by group. It is
- * rolled back together with the library's state if a write fails.
+ * A per-group index of the coordinator's records: members, their partitions, offsets, and raftlog's notes. If a write
+ * fails, the index is rolled back together with the Kafka library's state.
  *
  * <p>Confined to the coordinator's thread.
  */
 final class GroupIndex {
-    /** @param memberId the member id as a string, as in the library's records */
+    /** @param memberId the member id as a string, as in the Kafka library's records */
     record MemberKey(String groupId, String memberId) {}
 
-    /** Identifies an offset within a group. The library identifies topics by name. */
+    /** Identifies an offset within a group. The Kafka library identifies topics by name. */
     private record OffsetKey(String topic, int partition) {}
 
     /** @param instanceId empty unless the member is static */
@@ -68,7 +68,7 @@ final class GroupIndex {
     private final TimelineHashMap<MemberKey, Set<PartitionId>> targets;
     private final TimelineHashSet<MemberKey> waiting;
     private final GroupMaps<NoteKey, byte[]> notes;
-    /** The topic id of each offset, because a later topic may have the same name. */
+    /** The topic id of each committed offset. The name is not enough, because a topic may be recreated. */
     private final GroupMaps<OffsetKey, UUID> offsets;
 
     private final TimelineInteger offsetCount;
@@ -97,7 +97,10 @@ final class GroupIndex {
         return hasEpoch(groupId) || offsets.groups().contains(groupId);
     }
 
-    /** When a group last committed, or lost or gained a member, in epoch milliseconds. 0 if it has no offsets. */
+    /**
+     * Returns the time of the group's last commit or membership change, in epoch milliseconds; 0 if the group has no
+     * offsets.
+     */
     long lastUsedMs(String groupId) {
         return lastUsedMs.getOrDefault(groupId, 0L);
     }
@@ -142,7 +145,7 @@ final class GroupIndex {
         return found;
     }
 
-    /** Whether a group has ever had members. If not, it only has offsets. */
+    /** Whether the group has a group epoch. A group that never had members has only offsets, and no epoch. */
     boolean hasEpoch(String groupId) {
         return epochs.containsKey(groupId);
     }
@@ -167,7 +170,7 @@ final class GroupIndex {
         return assigned.getOrDefault(member, Set.of());
     }
 
-    /** The partitions that a member may read, and those it has not revoked yet. */
+    /** Returns the partitions that a member owns: those assigned to it and those pending revocation. */
     Set<PartitionId> owned(MemberKey member) {
         return owned.getOrDefault(member, Set.of());
     }
@@ -176,8 +179,10 @@ final class GroupIndex {
         return targets.getOrDefault(member, Set.of());
     }
 
-    /** Whether, after these records, a member waits for partitions that other members have not revoked yet. */
-    boolean waitsAfter(MemberKey member, List<CoordinatorRecord> records) {
+    /**
+     * Returns whether, once these records are applied, the member is waiting for other members to revoke partitions.
+     */
+    boolean isWaitingAfter(MemberKey member, List<CoordinatorRecord> records) {
         boolean waits = waiting.contains(member);
         for (CoordinatorRecord record : records) {
             if (record.key() instanceof ConsumerGroupCurrentMemberAssignmentKey key
@@ -195,10 +200,10 @@ final class GroupIndex {
     }
 
     /**
-     * Completes with true once the member's next heartbeat would change its assignment or find that it was removed.
-     * Completes with false if the member waits again, or when this node is no longer the coordinator.
+     * Completes with true once the member's next heartbeat would change its assignment or report its removal. Completes
+     * with false if the member starts another wait, or if this node stops being the coordinator.
      *
-     * @param assignsImmediately whether a heartbeat makes the library compute an assignment that is due
+     * @param assignsImmediately whether the next heartbeat computes a pending target assignment without delay
      */
     CompletableFuture<Boolean> awaitAssignmentChange(MemberKey member, boolean assignsImmediately) {
         CompletableFuture<Boolean> changed = waiters.await(member);
@@ -301,8 +306,8 @@ final class GroupIndex {
     }
 
     /**
-     * Indexes the records of classic groups. The library changes such a group in place, and writes its record without
-     * replaying it.
+     * Indexes the records of classic groups. The Kafka library changes such a group in place, and writes its record
+     * without replaying it.
      */
     void observe(CoordinatorResult<?, CoordinatorRecord> result) {
         if (!result.replayRecords()) {
@@ -368,7 +373,9 @@ final class GroupIndex {
         }
     }
 
-    /** The library computes a new assignment on the next heartbeat of any member, so waking one member is enough. */
+    /**
+     * The Kafka library computes a new assignment on the next heartbeat of any member, so waking one member is enough.
+     */
     private void wakeOneMember(String groupId) {
         for (String memberId : members(groupId).keySet()) {
             if (waiters.wake(of(groupId, memberId))) {
@@ -405,7 +412,7 @@ final class GroupIndex {
         }
     }
 
-    /** The members of a group after these records. */
+    /** Returns the members that the group has once these records are applied. */
     Map<String, Member> membersAfter(String groupId, List<CoordinatorRecord> records) {
         Map<String, Member> after = new HashMap<>(members(groupId));
         for (CoordinatorRecord record : records) {

@@ -29,8 +29,8 @@ import org.apache.kafka.storage.internals.log.VerificationGuard;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The group log of one epoch, in the role of the partition that the library writes to. An append returns
- * the new end offset before its proposal is committed. A failed proposal ends the epoch.
+ * Adapts the group log to the partition interfaces of Kafka's coordinator runtime, for one coordinator epoch. An append
+ * returns the new end offset before its proposal is committed. A failed proposal ends the epoch.
  *
  * <p>Thread-safe; appended to by one thread at a time.
  */
@@ -46,13 +46,13 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
     private final PendingRecords pending = new PendingRecords();
     private @Nullable GroupLogImage image;
     private long nextOffset;
-    /** The end offset as the library counts it, without the extra records of {@link PendingRecords}. */
+    /** The end offset as the Kafka library counts it, without the extra records of {@link PendingRecords}. */
     private long libraryEndOffset;
 
     private long highWatermark;
     private @Nullable Listener listener;
 
-    /** Whether the latest transaction of a producer has offsets and is in this phase. */
+    /** Tests whether a producer's latest transaction includes consumer offsets and is in the given phase. */
     @FunctionalInterface
     interface OffsetTransactions {
         boolean has(long producerId, short producerEpoch, Phase phase);
@@ -105,14 +105,14 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
                 }
             } catch (RuntimeException e) {
                 throw new IllegalStateException(
-                        "the record at offset " + one.offset() + " of the log of consumer groups cannot follow those"
-                                + " before it: " + e.getMessage(),
+                        "the record at offset " + one.offset() + " of the log of consumer groups is inconsistent"
+                                + " with the preceding records: " + e.getMessage(),
                         e);
             }
             size += one.record().key().remaining() + value.remaining();
         }
         if (snapshot.endOffset() > 0) {
-            // For the library, offset 0 counts as written from the start.
+            // The runtime's offsets start at 0, so they are updated only for a non-empty log.
             playback.updateLastWrittenOffset(snapshot.endOffset());
             playback.updateLastCommittedOffset(snapshot.endOffset());
         }
@@ -142,9 +142,9 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
     }
 
     /**
-     * Refuses late batches. Offsets that arrive after the end of their transaction would stay pending forever, and a
-     * late marker would end the producer's next transaction. The check cannot race: this thread appends both offsets
-     * and markers, and this node has applied every acknowledged command.
+     * Rejects transactional batches that arrive too late. Offsets that arrive after their transaction has ended would
+     * stay pending forever, and a late marker would end the producer's next transaction. The check is free of races,
+     * because this thread appends both offsets and markers, and this node has applied every acknowledged command.
      */
     private void requireMatchingPhase(MemoryRecords records) {
         for (MutableRecordBatch batch : records.batches()) {
@@ -182,7 +182,7 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
         return all;
     }
 
-    /** Copies the bytes, because the library reuses its buffer. */
+    /** Copies the bytes, because the Kafka library reuses its buffer. */
     private static ByteBuffer copy(ByteBuffer bytes) {
         return ByteBuffer.allocate(bytes.remaining())
                 .put(bytes.duplicate())

@@ -28,8 +28,8 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
  */
 final class GroupNote implements ApiMessage {
     /**
-     * The first two bytes of the key, as with the library's records. The value is far from the record types that the
-     * library uses.
+     * The record type, which is stored in the first two bytes of the key. The value is far outside the range that
+     * Kafka's own record types use.
      */
     static final short TYPE = 0x7201;
 

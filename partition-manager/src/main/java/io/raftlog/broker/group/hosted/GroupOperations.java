@@ -53,14 +53,15 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 
 /**
- * The operations on groups, applied to the library's shard. {@link CommitRules} are checked atomically with the commit.
+ * The operations on groups, applied to the Kafka library's shard. {@link CommitRules} are checked atomically with the
+ * commit.
  *
  * <p>Confined to the coordinator's thread.
  */
 final class GroupOperations {
     /**
-     * A member that waits for partitions sends heartbeats this many times as often, because no member reads those
-     * partitions meanwhile.
+     * A member that is waiting for partitions divides its heartbeat interval by this factor, because those partitions
+     * are not consumed until it gets them.
      */
     private static final int WAITING_HEARTBEAT_SPEEDUP = 5;
 
@@ -108,7 +109,7 @@ final class GroupOperations {
     }
 
     /**
-     * Applies the request of a Kafka client, within the limits, and adds raftlog's notes.
+     * Applies a request from a Kafka client, enforces the group and offset limits, and adds raftlog's notes.
      *
      * @param createsGroup whether the request creates the group if it does not exist
      */
@@ -201,14 +202,14 @@ final class GroupOperations {
 
     private int heartbeatIntervalMs(MemberKey member, List<CoordinatorRecord> records) {
         int intervalMs = overrides.sdkHeartbeatIntervalMs(member.groupId());
-        return index.waitsAfter(member, records)
+        return index.isWaitingAfter(member, records)
                 ? Math.min(intervalMs, Math.max(1, settings.heartbeatIntervalMs() / WAITING_HEARTBEAT_SPEEDUP))
                 : intervalMs;
     }
 
     /**
-     * The library sends an assignment once. If that response is lost, or belonged to a duplicate heartbeat, the member
-     * would never read its partitions. So the assignment is repeated until the member reports it as owned.
+     * Returns the member's assignment until the member reports it as owned. The Kafka library sends an assignment only
+     * once, so a member that missed that response would otherwise never read its partitions.
      */
     private Optional<Set<PartitionId>> unacknowledgedAssignment(GroupHeartbeatRequest request, MemberKey member) {
         return Optional.of(index.assigned(member))
@@ -243,7 +244,7 @@ final class GroupOperations {
         return index.awaitAssignmentChange(member, !overrides.delaysAssignments(member.groupId()));
     }
 
-    /** Records that a rebalance has settled, if it has. */
+    /** Marks the group's current rebalance as complete in the history, if the group is stable. */
     CoordinatorResult<Void, CoordinatorRecord> settle(String groupId) {
         return history.unsettled(groupId) && describer.isStable(groupId)
                 ? history.settled(groupId)
@@ -257,11 +258,14 @@ final class GroupOperations {
         }
         Map<PartitionId, Refusal> refused = new HashMap<>();
         List<Offset> accepted = validate(commit, refused);
-        // Called even if nothing is left to commit: the library checks whether the member is fenced.
+        // Commit even if no offset was accepted, so that the Kafka library checks whether the member is fenced.
         return commit(commit.groupId(), commit.member(), accepted, refused, List.of());
     }
 
-    /** Accepts all offsets or none. Writes no notes, because they would become part of the transaction. */
+    /**
+     * Commits offsets in a transaction, either all or none. No notes are written, because they would become part of the
+     * transaction.
+     */
     CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> commitInTransaction(
             Commit commit, TransactionalProducer producer) {
         Map<PartitionId, Refusal> refused = new HashMap<>();
@@ -283,8 +287,8 @@ final class GroupOperations {
     }
 
     /**
-     * @param topicIds the topic ids by name. The library stores no topic id with a transactional offset, and without
-     *     the id the offset would also apply to a later topic of that name
+     * @param topicIds the topic ids by name. The Kafka library stores no topic id with a transactional offset, and
+     *     without the id the offset would also apply to a later topic of that name
      */
     CoordinatorResult<TxnOffsetCommitResponseData, CoordinatorRecord> commitInTransaction(
             AuthorizableRequestContext context, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
@@ -295,7 +299,7 @@ final class GroupOperations {
         return result;
     }
 
-    /** Returns the offsets that may be committed, and adds a refusal for each other one. */
+    /** Returns the offsets that may be committed, and adds the reasons for all others to {@code refused}. */
     private List<Offset> validate(Commit commit, Map<PartitionId, Refusal> refused) {
         long room = capacity.roomForOffsets(
                 commit.groupId(),
@@ -341,8 +345,8 @@ final class GroupOperations {
     }
 
     /**
-     * Fetches offsets for a Kafka client. For a request of all topics, the library omits the topic ids and includes
-     * deleted topics until their offsets are removed. Both are corrected here.
+     * Fetches offsets for a Kafka client. When all topics are requested, the Kafka library omits topic ids and may
+     * include deleted topics, so this method adds the ids and filters those topics out.
      */
     OffsetFetchResponseGroup fetchOffsets(OffsetFetchRequestGroup request, long committed) {
         OffsetFetchResponseGroup response = library.fetchOffsets(request, committed);
@@ -380,7 +384,7 @@ final class GroupOperations {
                 .map(to -> committed.getOrDefault(to.partition(), Offset.none(to.partition(), to.topic())))
                 .toList();
         if (offsetsIn(previous).equals(offsetsIn(targets))) {
-            // A new note would replace that of the last reset, which could then no longer be undone.
+            // The reset changes nothing. Keep the note of the previous reset, so that it can still be undone.
             requireNoMembers(groupId);
             return new CoordinatorResult<>(List.of(), Map.of());
         }
@@ -452,7 +456,7 @@ final class GroupOperations {
         }
     }
 
-    /** Offsets that are set together are all accepted or all refused. */
+    /** Throws {@link RequestException} unless all these offsets fit within the offset limit. */
     private void requireRoomForOffsets(String groupId, List<Offset> set) {
         long added = set.stream()
                 .filter(offset -> offset.offset() >= 0 && isNew(groupId, offset))

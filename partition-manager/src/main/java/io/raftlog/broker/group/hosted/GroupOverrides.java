@@ -13,8 +13,8 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
 
 /**
- * Applies the settings of individual groups, for the library and for the SDK's members. The library clamps each value
- * to this node's bounds.
+ * Applies per-group configuration overrides, both to the Kafka library and to SDK members. Each value is clamped to
+ * this node's bounds.
  *
  * <p>Thread-safe, except {@link #update}, which one thread calls at a time.
  */
@@ -53,7 +53,8 @@ final class GroupOverrides {
 
     private static Properties properties(Map<String, String> configs) {
         var properties = new Properties();
-        // The library accepts spaces around a number when it validates a change, but not when it applies the value.
+        // The Kafka library accepts spaces around a number when it validates a change, but not when it applies the
+        // value.
         configs.forEach((key, value) -> properties.put(key, value.trim()));
         return properties;
     }
@@ -70,7 +71,7 @@ final class GroupOverrides {
                 .orElse(settings.heartbeatIntervalMs());
     }
 
-    /** Whether the library may delay a new assignment ({@code consumer.assignment.interval.ms}). */
+    /** Whether the Kafka library may delay a new assignment ({@code consumer.assignment.interval.ms}). */
     boolean delaysAssignments(String groupId) {
         return library.groupConfig(groupId)
                         .flatMap(GroupConfig::consumerAssignmentIntervalMs)

@@ -6,7 +6,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the library's records and raftlog's notes. An encoded key starts with two bytes for the record type.
+ * Encodes the Kafka library's records and raftlog's notes. An encoded key starts with two bytes for the record type.
  *
  * <p>Thread-safe.
  */
@@ -41,7 +41,7 @@ final class GroupRecordSerde extends GroupCoordinatorRecordSerde {
                             bytes(key.duplicate().position(key.position() + Short.BYTES)), bytes(value.duplicate()))
                     : deserialize(key.duplicate(), value.duplicate());
         } catch (RuntimeException e) {
-            // For invalid bytes the library throws exceptions of many types.
+            // For invalid bytes the Kafka library throws exceptions of many types.
             throw new IllegalStateException(
                     "the record at offset " + offset + " of the log of consumer groups cannot be read: "
                             + e.getMessage(),

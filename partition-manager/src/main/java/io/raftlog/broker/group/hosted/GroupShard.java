@@ -35,8 +35,8 @@ import org.apache.kafka.timeline.TimelineHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The library's shard of groups, together with raftlog's notes. Every change of a group passes through it, including
- * those by the library's timers, so the history is complete.
+ * Wraps the Kafka library's coordinator shard and adds raftlog's notes. Every change to a group passes through this
+ * class, including changes made by timers, so the rebalance history is complete.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -51,7 +51,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     private final GroupOperations operations;
     private final SdkSessions sessions;
     private final GroupCapacity capacity;
-    /** The records of open transactions, by producer id. The index gets them when their transaction commits. */
+    /** The records of open transactions, by producer id. They are added to the index when their transaction commits. */
     private final TimelineHashMap<Long, List<CoordinatorRecord>> pending;
 
     private MetadataImage topics;
@@ -142,7 +142,10 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         }
     }
 
-    /** Drops a deleted offset from all open transactions. As in the library, their commit must not restore it. */
+    /**
+     * Removes a deleted offset from all open transactions, so that committing them does not restore it. The Kafka
+     * library does the same.
+     */
     private void removePending(CoordinatorRecord removed) {
         Map.copyOf(pending)
                 .forEach((producer, records) -> pending.put(

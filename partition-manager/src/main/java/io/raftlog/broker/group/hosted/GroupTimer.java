@@ -9,8 +9,8 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
 
 /**
- * Adds rebalance notes to the results of the library's timers: a session timeout, a rebalance timeout, the deletion of
- * an empty group. It also applies the SDK's session timeout to the SDK's members.
+ * Wraps the coordinator's timer. It adds rebalance notes to the results of timeouts (session timeout, rebalance
+ * timeout, deletion of an empty group), and substitutes the SDK's session timeout for SDK members.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -61,7 +61,10 @@ record GroupTimer(
         return () -> deletedNotes.clear(history.note(operation.generateRecords(), triggerOf(key)));
     }
 
-    /** The key of a session's timer is the prefix, the group id, a dash and the member id. */
+    /**
+     * Returns the SDK's session timeout if the key belongs to the session timer of an SDK member. Such a key has the
+     * form {@code session-timeout-<group id>-<member id>}.
+     */
     private OptionalLong sdkSessionTimeoutMs(String key) {
         int dash = key.length() - MEMBER_ID_CHARS - 1;
         return key.startsWith(SESSION_TIMEOUT) && dash >= SESSION_TIMEOUT.length()
@@ -70,7 +73,7 @@ record GroupTimer(
                 : OptionalLong.empty();
     }
 
-    /** The library's timer keys end with the member id. */
+    /** Derives the cause of a rebalance from a timer key. The keys of member timers end with the member id. */
     private static Trigger triggerOf(String key) {
         String memberId = key.substring(Math.max(0, key.length() - MEMBER_ID_CHARS));
         if (key.startsWith(SESSION_TIMEOUT)) {

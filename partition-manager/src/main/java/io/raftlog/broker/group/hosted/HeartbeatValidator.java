@@ -18,10 +18,11 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInf
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks heartbeats of consumer groups (KIP-848) and streams groups (KIP-1071), which the library's shard assumes to be
- * valid. A heartbeat with several faults gets the error that Kafka gives it, so the order of the checks matters.
+ * Validates the heartbeats of consumer groups (KIP-848) and streams groups (KIP-1071), because the Kafka library's
+ * shard assumes valid input. The order of the checks matters: a heartbeat with several faults must get the same error
+ * as from Kafka.
  *
- * <p>Each method throws the exception of the error code that the client gets.
+ * <p>Each method throws the Kafka exception that corresponds to the error code for the client.
  */
 final class HeartbeatValidator {
     private static final int NO_REBALANCE_TIMEOUT = -1;
@@ -77,7 +78,7 @@ final class HeartbeatValidator {
         }
     }
 
-    /** Refuses the parts of KIP-1071 that the library does not implement. */
+    /** Refuses the parts of KIP-1071 that the Kafka library does not implement. */
     private static void requireSupported(StreamsGroupHeartbeatRequestData request, List<Subtopology> subtopologies) {
         require(request.instanceId() == null, "streams groups have no static members: remove group.instance.id");
         require(
@@ -129,7 +130,7 @@ final class HeartbeatValidator {
         return list != null && list.isEmpty();
     }
 
-    /** Null passes: it means that the field is absent or unchanged. */
+    /** Rejects a blank value. Null is allowed, because it means that the field is absent or unchanged. */
     private static void requireNotBlank(@Nullable String value, String name) {
         if (value != null && value.trim().isEmpty()) {
             throw new InvalidRequestException("the " + name + " must not be empty");

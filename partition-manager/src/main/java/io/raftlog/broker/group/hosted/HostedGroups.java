@@ -94,7 +94,8 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
             RequestTimer timer,
             Executor callbacks) {
         ExecutorService lifecycle = Executors.newSingleThreadExecutor(DaemonThreads.named("raftlog-groups-lifecycle"));
-        // The registry's first use adds a shutdown hook, which fails if a node becomes coordinator while it stops.
+        // Initialize the Yammer registry now. Its first use adds a shutdown hook, which would fail if this node became
+        // the coordinator during shutdown.
         lifecycle.execute(KafkaYammerMetrics::defaultRegistry);
         return new HostedGroups(
                 settings,
@@ -187,7 +188,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     @Override
     public CompletableFuture<GroupOffsets> stableOffsets(
             String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions) {
-        // This is a write without records, because a read would not see offsets that are still being replicated.
+        // Use a write without records, because a read would miss offsets that are still being replicated.
         return translate(groupId, () -> false, confirmLeadership())
                 .thenCompose(confirmed -> write(
                         groupId,
@@ -231,9 +232,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         return write(groupId, "delete", operations -> operations.delete(groupId));
     }
 
-    /**
-     * The epoch in which this node coordinates groups and transactions. Throws {@link RequestException} if it does not.
-     */
+    /** Returns this node's coordinator epoch. Throws {@link RequestException} if this node is not the coordinator. */
     public long epoch() {
         CoordinatorEpoch epoch = lifecycle.epoch();
         if (epoch == null) {
@@ -269,7 +268,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         }
         CompletableFuture<T> result;
         try {
-            // A client must see its own changes to topics and settings.
+            // Apply the latest metadata first, so that a client sees its own changes to topics and configurations.
             epoch.update(images.latest());
             result = task.apply(epoch);
         } catch (RuntimeException e) {
@@ -299,7 +298,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         return translate(groupId, () -> false, submit(epoch -> epoch.read(name, operation)));
     }
 
-    /** Leaves the coordinator's thread, and replaces Kafka's exceptions with {@link RequestException}. */
+    /** Moves completion off the coordinator's thread, and translates Kafka's exceptions to {@link RequestException}. */
     private <T> CompletableFuture<T> translate(String groupId, BooleanSupplier applied, CompletableFuture<T> result) {
         return result.handleAsync(
                 (response, failure) -> {

@@ -85,9 +85,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Groups for Kafka clients, with Kafka's own messages. It takes the place of the library's {@code
- * GroupCoordinatorService}, and makes that service's checks before a request reaches the shard.
- * See {@code docs/design/groups.md}.
+ * Handles the group requests of Kafka clients. This class replaces Kafka's {@code GroupCoordinatorService}, and
+ * performs the same validation before a request reaches the shard. See {@code docs/design/groups.md}.
  *
  * <p>Kafka clients and raftlog clients can be members of the same group. Kafka's rules apply to Kafka clients: they may
  * commit a lower offset, or one beyond the end. Errors are in the response; no future fails.
@@ -96,7 +95,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class KafkaGroups {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaGroups.class);
-    /** The first version of TxnOffsetCommit that knows TRANSACTION_ABORTABLE (KIP-890). */
+    /** The first version of TxnOffsetCommit that supports TRANSACTION_ABORTABLE (KIP-890). */
     private static final short FIRST_VERSION_WITH_ABORTABLE = 4;
 
     private final HostedGroups groups;
@@ -163,13 +162,13 @@ public final class KafkaGroups {
                         library -> library.classicGroupHeartbeat(context, request))
                 .exceptionally(failure -> {
                     Errors error = error(failure);
-                    // As in Kafka: while the coordinator loads, the member just continues.
+                    // As in Kafka, a heartbeat succeeds while the coordinator is loading.
                     return new HeartbeatResponseData()
                             .setErrorCode((error == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.NONE : error).code());
                 });
     }
 
-    /** @param request with the members in {@code members}, for every version of the request */
+    /** @param request must list the leaving members in its {@code members} field, regardless of the request version */
     public CompletableFuture<LeaveGroupResponseData> leave(RequestContext context, LeaveGroupRequestData request) {
         return write(
                         "leave",
@@ -256,7 +255,7 @@ public final class KafkaGroups {
                 });
     }
 
-    /** The empty group id is valid here, as in Kafka, where old clients commit without a group. */
+    /** Commits offsets. As in Kafka, an empty group id is accepted, because old clients commit without a group. */
     public CompletableFuture<OffsetCommitResponseData> commit(RequestContext context, OffsetCommitRequestData request) {
         boolean byId = OffsetCommitResponse.useTopicIds(context.apiVersion());
         OffsetCommitResponse.Builder response = OffsetCommitResponse.newBuilder(byId);
@@ -270,7 +269,7 @@ public final class KafkaGroups {
                     OffsetCommitRequestPartition::partitionIndex,
                     unknown -> response.addPartitions(
                             requested.topicId(), requested.name(), unknown, Function.identity(), error));
-            // Without the id, an offset of a deleted topic would apply to the next topic of that name.
+            // Store the topic id, so that the offset does not apply to a recreated topic with the same name.
             topic.filter(found -> !partitions.isEmpty())
                     .ifPresent(found -> topics.add(new OffsetCommitRequestTopic()
                             .setName(found.name())
@@ -280,8 +279,8 @@ public final class KafkaGroups {
         if (topics.isEmpty()) {
             return CompletableFuture.completedFuture(response.build().data());
         }
-        // If the request set a retention time (versions 2 to 4), the library would store an offset without the topic's
-        // id.
+        // Reset the retention time (request versions 2 to 4): if it is set, the Kafka library stores the offset without
+        // its topic id.
         OffsetCommitRequestData known =
                 request.duplicate().setTopics(topics).setRetentionTimeMs(OffsetCommitRequest.DEFAULT_RETENTION_TIME);
         return submit(
@@ -354,8 +353,9 @@ public final class KafkaGroups {
     }
 
     /**
-     * A transaction may end before the verification, or between it and the write. INVALID_TXN_STATE is fatal for a
-     * producer, so in both cases the producer gets TRANSACTION_ABORTABLE if its version supports that.
+     * Creates the error response to a transactional commit. INVALID_TXN_STATE, which occurs if the transaction ended
+     * before the write, is fatal for a producer. It is replaced with TRANSACTION_ABORTABLE if the request version
+     * supports that error.
      */
     private static TxnOffsetCommitResponseData refused(
             RequestContext context, TxnOffsetCommitRequestData request, Errors error) {
@@ -363,7 +363,10 @@ public final class KafkaGroups {
         return TxnOffsetCommitRequest.getErrorResponse(request, abortable ? Errors.TRANSACTION_ABORTABLE : error);
     }
 
-    /** @param stable whether an offset that an open transaction may replace gets UNSTABLE_OFFSET_COMMIT (KIP-447) */
+    /**
+     * @param stable whether to return UNSTABLE_OFFSET_COMMIT for a partition with a pending transactional offset
+     *     (KIP-447)
+     */
     public CompletableFuture<OffsetFetchResponseGroup> offsets(
             RequestContext context, OffsetFetchRequestGroup request, boolean stable) {
         OffsetFetchRequestGroup known = request.duplicate();
@@ -375,7 +378,8 @@ public final class KafkaGroups {
                 if (topic.isEmpty() && OffsetFetchRequest.useTopicIds(context.apiVersion())) {
                     unknown.add(unknownTopicId(requested));
                 } else {
-                    // With the zero id the library would return the offsets of a deleted topic of this name.
+                    // Use a non-zero id for an unknown topic. The zero id would match the offsets of a deleted topic
+                    // with the same name.
                     known.topics()
                             .add(requested
                                     .duplicate()
@@ -510,9 +514,9 @@ public final class KafkaGroups {
     }
 
     /**
-     * Filters out partitions that the topic does not have, which the library would accept.
+     * Returns the requested partitions that exist. The Kafka library does not check this itself.
      *
-     * @param unknown gets the indexes of the unknown partitions, if there are any or the topic is unknown
+     * @param unknown receives the indexes of the other partitions; not called if the topic and all its partitions exist
      */
     private static <P> List<P> existing(
             Optional<RegisteredTopic> topic,
@@ -578,7 +582,7 @@ public final class KafkaGroups {
                     refused.refusal().message() + "; " + refused.refusal().hint());
         }
         if (cause instanceof RejectedExecutionException) {
-            // The coordinator was closed meanwhile. The library would report a fatal UNKNOWN_SERVER_ERROR.
+            // The coordinator was closed meanwhile. The Kafka library would report a fatal UNKNOWN_SERVER_ERROR.
             return new ApiError(Errors.NOT_COORDINATOR);
         }
         return CoordinatorOperationExceptionHelper.handleOperationException(

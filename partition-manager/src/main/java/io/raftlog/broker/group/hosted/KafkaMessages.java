@@ -36,7 +36,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
-/** Converts between the SDK's requests and those that the library takes. */
+/** Converts between the SDK's group messages and the Kafka messages that the coordinator library uses. */
 final class KafkaMessages {
     private KafkaMessages() {}
 
@@ -121,7 +121,7 @@ final class KafkaMessages {
                 .setTopics(new ArrayList<>(topics.values()));
     }
 
-    /** The first refusal of the library, if there is one. */
+    /** Returns the first partition error in the response, if any. */
     static Optional<Refusal> refused(TxnOffsetCommitResponseData response) {
         return response.topics().stream()
                 .flatMap(topic -> topic.partitions().stream()
@@ -137,7 +137,7 @@ final class KafkaMessages {
                 topic + "/" + partition + ": " + error.message());
     }
 
-    /** Adds the library's refusals to {@code refused}. */
+    /** Adds the partition errors in the response to {@code refused}. */
     static void refused(OffsetCommitResponseData response, Map<PartitionId, Refusal> refused) {
         response.topics()
                 .forEach(topic -> topic.partitions().forEach(partition -> {

@@ -5,7 +5,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.utils.Time;
 
 /**
- * Kafka's time source, with the cluster's time of day.
+ * Implements Kafka's {@link Time}, with the cluster clock as the wall clock.
  *
  * <p>Thread-safe if the clock is.
  */
@@ -27,6 +27,6 @@ record KafkaTime(InstantSource clock) implements Time {
 
     @Override
     public void waitObject(Object object, Supplier<Boolean> condition, long deadlineMs) throws InterruptedException {
-        throw new UnsupportedOperationException("waiting by the time of day is not supported");
+        throw new UnsupportedOperationException("waiting for a wall-clock deadline is not supported");
     }
 }

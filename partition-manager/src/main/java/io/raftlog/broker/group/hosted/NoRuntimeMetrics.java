@@ -4,7 +4,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime.CoordinatorState;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntimeMetrics;
 
-/** Discards the library's metrics, which nothing reads. */
+/** Discards the Kafka library's metrics, which nothing reads. */
 final class NoRuntimeMetrics implements CoordinatorRuntimeMetrics {
     @Override
     public void recordPartitionStateChange(CoordinatorState oldState, CoordinatorState newState) {}

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds records of deleted topics and groups in the group log. A topic may be deleted while there is no coordinator, or
- * the coordinator may fail before it has deleted the records. So this does not rely on events, but searches the log.
+ * Finds the records of deleted topics and groups in the group log. It scans all records instead of reacting to events,
+ * because a topic may be deleted while there is no coordinator, and a coordinator may fail before it has cleaned up.
  *
  * <p>An offset is deleted only if the image has the tombstone of its topic. An unknown topic is not enough, because the
  * image may be older than the commit. Topic ids are never reused, so a tombstone is in every later image.
@@ -56,7 +56,10 @@ record OrphanedGroupRecords(GroupIndex index, Supplier<MetadataImage> image) {
         return new CoordinatorResult<>(records, false);
     }
 
-    /** Whether this version knows the note's kind. A note of a later version may not belong to a group. */
+    /**
+     * Whether this version of raftlog knows the note's kind. Notes of unknown kinds are kept, because they may not
+     * belong to a group.
+     */
     private static boolean isKnown(NoteKey note) {
         return note.getKindCase() != NoteKey.KindCase.KIND_NOT_SET;
     }

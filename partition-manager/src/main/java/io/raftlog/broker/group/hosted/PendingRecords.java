@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records of the group log that belong to open transactions: offsets that were committed in them. Such a record has a
- * key of its own until its transaction ends, because the log keeps only the latest record of each key:
+ * Tracks the offsets that were committed in open transactions. The group log keeps only the latest record for each key,
+ * so until its transaction ends, such a record is stored under a wrapped key (sizes in bytes):
  *
  * <pre>
  *   type 2 | producer id 8 | producer epoch 2 | key of the record
@@ -22,13 +22,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the thread that appends to the log.
  */
 final class PendingRecords {
-    /** The record type of pending records. It differs from the library's types and from {@link GroupNote#TYPE}. */
+    /**
+     * The record type of pending records. It differs from the Kafka library's types and from {@link GroupNote#TYPE}.
+     */
     private static final short TYPE = 0x7101;
 
     private static final int PREFIX_BYTES = Short.BYTES + Long.BYTES + Short.BYTES;
 
     /**
-     * A record as its transaction wrote it.
+     * A pending record, with its wrapped key.
      *
      * @param value null once a later record outside of its transaction has replaced it
      * @param order higher for records that were written later
@@ -82,9 +84,9 @@ final class PendingRecords {
     /**
      * Registers a non-transactional record. It supersedes the pending records of its key.
      *
-     * @return the extra records to append, so that the next coordinator also sees the pending records as superseded. A
-     *     record with a value needs none, because its offset shows that it came later. A tombstone leaves no trace in
-     *     the log, so the pending records must be deleted too
+     * @return the extra records to append, so that the next coordinator also sees the pending records as superseded. If
+     *     {@code later} has a value, none are needed, because its higher offset establishes the order. If it is a
+     *     tombstone, which the log does not keep, the pending records must be deleted explicitly
      */
     List<GroupRecord> replace(GroupRecord later) {
         List<GroupRecord> removed = new ArrayList<>();
@@ -100,8 +102,8 @@ final class PendingRecords {
     }
 
     /**
-     * The records that end a producer's transaction. There is always at least one, because the library waits for the
-     * append to commit.
+     * Returns the records that end a producer's transaction. The list is never empty, because the coordinator runtime
+     * waits for an append to be committed.
      */
     List<GroupRecord> end(long producerId, short producerEpoch, boolean committed) {
         List<GroupRecord> ended = new ArrayList<>();
@@ -121,9 +123,9 @@ final class PendingRecords {
     }
 
     /**
-     * Moves a committed record from its wrapped key to its real key. As in Kafka, the record that was written last
-     * wins, in whichever order their transactions end. The next coordinator knows only the order in the log, so later
-     * records of the key are written again after it.
+     * Moves a committed record from its wrapped key to its real key. As in Kafka, the last write wins, regardless of
+     * the order in which transactions end. The next coordinator sees only the log order, so newer pending records for
+     * the same key are appended again after the moved record.
      */
     private List<GroupRecord> commit(ByteBuffer key, Pending pending) {
         List<GroupRecord> later = open.values().stream()

@@ -60,7 +60,7 @@ final class RebalanceHistory {
         this.time = time;
     }
 
-    /** The same result, with a note if it starts a rebalance or completes an assignment. */
+    /** Returns the result with an added rebalance note if it starts a rebalance or sets a new target assignment. */
     <T> CoordinatorResult<T, CoordinatorRecord> note(CoordinatorResult<T, CoordinatorRecord> result, Trigger trigger) {
         // Update the index here, because the result of every request and every timer passes through this method.
         index.observe(result);

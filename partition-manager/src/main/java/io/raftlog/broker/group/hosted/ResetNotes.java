@@ -9,7 +9,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import java.util.List;
 
-/** Encodes the note of a group's last reset. */
+/** Encodes and decodes the note that stores a group's last offset reset. */
 final class ResetNotes {
     private ResetNotes() {}
 

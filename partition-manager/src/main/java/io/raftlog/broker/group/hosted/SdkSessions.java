@@ -11,22 +11,24 @@ import org.apache.kafka.timeline.TimelineHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the SDK's members their own session timeout. The library has one session timeout for a whole group, and is
- * configured with the timeout for Kafka's clients, which is several times longer. See {@code docs/design/groups.md}.
+ * Gives SDK members their own session timeout. The Kafka library has one session timeout per group, which is configured
+ * for Kafka clients and is several times longer than the SDK's. See {@code docs/design/groups.md}.
  *
- * <p>The record of an SDK member has a tagged field (KIP-482), so that the next coordinator recognizes it as an SDK
- * member before its first heartbeat. That heartbeat never comes if the member died together with the former
- * coordinator.
+ * <p>An SDK member's record carries a tagged field (KIP-482), so that a new coordinator can apply the shorter timeout
+ * without waiting for a heartbeat. A member that died together with the previous coordinator never sends one.
  *
  * <p>Confined to the coordinator's thread.
  */
 final class SdkSessions {
-    /** Marks the record of an SDK member. The tag is far from those that the library uses. */
+    /** Marks the record of an SDK member. The tag is far from those that the Kafka library uses. */
     private static final RawTaggedField SDK_MEMBER = new RawTaggedField(GroupNote.TYPE, new byte[0]);
 
     private final TimelineHashSet<MemberKey> members;
     private final GroupOverrides overrides;
-    /** The sender of the current heartbeat. The library starts a new member's timer before its record is replayed. */
+    /**
+     * The member whose heartbeat is being handled. A new member's session timer starts before its record is replayed,
+     * so it is not in {@code members} yet.
+     */
     private @Nullable MemberKey current;
 
     SdkSessions(SnapshotRegistry registry, GroupOverrides overrides) {
@@ -34,7 +36,7 @@ final class SdkSessions {
         this.overrides = overrides;
     }
 
-    /** Runs the library's handling of an SDK member's heartbeat, and tags the member's record if it writes one. */
+    /** Runs an SDK member's heartbeat, and tags the member's metadata record if the heartbeat writes one. */
     <T> CoordinatorResult<T, CoordinatorRecord> heartbeat(
             MemberKey member, Supplier<CoordinatorResult<T, CoordinatorRecord>> library) {
         current = member;

@@ -24,8 +24,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 
 /**
- * Reads offsets from the library's shard. The library identifies topics by name. So that a new topic does not get the
- * offsets of a deleted one with the same name, the topic's id is checked here.
+ * Reads committed offsets from the coordinator shard. The shard stores offsets by topic name, so this class also checks
+ * the topic id: a recreated topic must not inherit the offsets of its predecessor.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -51,7 +51,10 @@ record ShardOffsets(GroupCoordinatorShard library, Supplier<MetadataImage> image
         return fetch(groupId, member, topicNames, committed);
     }
 
-    /** The last written offsets of those partitions that exist. */
+    /**
+     * Returns the latest offsets of the given partitions, ignoring deleted topics. Throws if one of them has a pending
+     * transactional offset.
+     */
     Map<PartitionId, Offset> stable(String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions) {
         Map<PartitionId, String> topicNames = new LinkedHashMap<>();
         partitions.forEach(partition ->

@@ -15,7 +15,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorMetadataDelta;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorMetadataImage;
 
 /**
- * The topics of a metadata image, in the library's interface.
+ * Adapts a metadata image to the Kafka coordinator's view of topics.
  *
  * <p>Immutable.
  */
@@ -102,7 +102,7 @@ record TopicsImage(MetadataImage image) implements CoordinatorMetadataImage {
             return topic.partitions().size();
         }
 
-        /** Returns a mutable list, because the library sorts it. */
+        /** Returns a mutable list, because the Kafka library sorts it. */
         @Override
         public List<String> partitionRacks(int partition) {
             return new ArrayList<>();

@@ -1,7 +1,7 @@
 /**
  * Kafka's group coordinator, hosted on the metadata group. Comments in this package call Kafka's coordinator code "the
- * library". Other packages use only {@link io.raftlog.broker.group.hosted.HostedGroups} and {@link
- * io.raftlog.broker.group.hosted.KafkaGroups}.
+ * Kafka library" or "the library". Other packages use only {@link io.raftlog.broker.group.hosted.HostedGroups} and
+ * {@link io.raftlog.broker.group.hosted.KafkaGroups}.
  *
  * <pre>
  *   GroupCoordinator ─► HostedGroups ─► CoordinatorEpoch ─► Kafka's CoordinatorRuntime ─► GroupShard ─► Kafka's GroupCoordinatorShard

@@ -31,7 +31,7 @@ final class GroupService {
                         .toList(),
                 groups::heartbeat);
         endpoints.unary(
-                GroupsGrpc.getAwaitGroupNewsMethod(),
+                GroupsGrpc.getAwaitAssignmentChangeMethod(),
                 request -> List.of(READ.group(request.getGroupId())),
                 (caller, request) -> groups.awaitAssignmentChange(request));
         endpoints.unary(

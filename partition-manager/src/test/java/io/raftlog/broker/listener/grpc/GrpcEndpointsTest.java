@@ -52,7 +52,7 @@ class GrpcEndpointsTest {
             ChangeNode: ALTER Cluster
             RaiseLevel: ALTER Cluster
             GroupHeartbeat: READ Group(group_id), DESCRIBE Topic(topics)
-            AwaitGroupNews: READ Group(group_id)
+            AwaitAssignmentChange: READ Group(group_id)
             CommitOffsets: READ Group(group_id), READ TopicId, WRITE TransactionalId(transactional_id)
             FetchOffsets: DESCRIBE Group(group_id)
             ListGroups: DESCRIBE Group(*)

@@ -50,7 +50,7 @@ record GroupView(
      * @param committed the committed offset; empty if there is none
      * @param first the log start offset; empty if unknown, as are {@code end}, {@code lag} and {@code behindMs}
      * @param member the name of the member that reads the partition; null if there is none
-     * @param inHand the offset of the record being processed; empty if none is
+     * @param inFlightOffset the offset of the record being processed; empty if none is
      * @param state {@code ok} or the problem
      */
     record Partition(
@@ -62,8 +62,8 @@ record GroupView(
             OptionalLong lag,
             Optional<Long> behindMs,
             @Nullable String member,
-            Optional<Long> inHand,
-            Optional<Long> inHandMs,
+            Optional<Long> inFlightOffset,
+            Optional<Long> inFlightMs,
             String state) {}
 
     /** A member's description, with the display name that tables use for it. */
