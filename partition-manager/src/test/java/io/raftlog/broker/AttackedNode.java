@@ -26,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * A real node that is attacked on its ports while a client works with it. Afterwards the log must be short, and the
- * node must have no more threads and use no more memory than before.
+ * Base class for tests that attack the ports of a real node while a normal client uses it. After each attack, the node
+ * must not have flooded its log or leaked threads or memory.
  */
 abstract class AttackedNode {
     private static final int MAX_LOG_LINES = 20;
@@ -63,7 +63,7 @@ abstract class AttackedNode {
     private long heapBefore;
     private int threadsBefore;
 
-    /** The node has little memory for fetch responses. */
+    /** Starts a node with a small memory budget for fetch responses. */
     @BeforeAll
     static void startNode(@TempDir Path folder) throws Exception {
         cluster = new TestCluster(folder, 1)

@@ -71,7 +71,7 @@ class CompactedTopicTest {
         return nodes.replica(node, id).map(ReplicaStatus::getSizeBytes).orElse(Long.MAX_VALUE);
     }
 
-    /** The last offset of each key, for a consumer that reads from the start. */
+    /** Reads the partition from the start, and returns the latest offset of each key. */
     private static Map<String, Long> newestIn(TestCluster nodes, PartitionId id) {
         long end = nodes.endOffset(id);
         Map<String, Long> newest = new TreeMap<>();

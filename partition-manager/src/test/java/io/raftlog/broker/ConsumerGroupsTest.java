@@ -207,7 +207,7 @@ class ConsumerGroupsTest {
     }
 
     @Test
-    void partitionsAddedLaterAreKnownToBeNew() {
+    void partitionsAddedLaterAreReportedAsNew() {
         ByteString topic = createWithRecords("grown", 2);
         TestGroup group = new TestGroup(nodes, "growing");
         TestGroup.Member member = group.member("m", "", "grown");

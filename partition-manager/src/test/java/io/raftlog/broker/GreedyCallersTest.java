@@ -46,7 +46,10 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Callers of a real node that send slowly, do not read, or never stop, while a client works with it. */
+/**
+ * Tests that a real node keeps serving a normal client while other callers send slowly, never read their responses, or
+ * flood it with requests.
+ */
 @Slow("holds calls open for as long as a node allows")
 class GreedyCallersTest extends AttackedNode {
     private static final byte[] PREAMBLE = "RLRAFT\0\1".getBytes(US_ASCII);
@@ -167,7 +170,7 @@ class GreedyCallersTest extends AttackedNode {
     }
 
     @Test
-    void aSeedThatIsRefusedEndsOnce() {
+    void aRefusedSeedStreamIsClosedOnce() {
         byte[] request = SeedRequest.newBuilder()
                 .setOpen(OpenSeed.newBuilder().setGroupId(ByteString.copyFrom(new byte[16])))
                 .build()
@@ -190,7 +193,7 @@ class GreedyCallersTest extends AttackedNode {
     }
 
     @Test
-    void moreStreamsThanAConnectionMayHaveAreRefused() throws Exception {
+    void streamsAboveThePerConnectionLimitAreRefused() throws Exception {
         try (RawHttp2 many = RawHttp2.connect(port, 1 << 20)) {
             for (int stream = 0; stream < MANY_STREAMS; stream++) {
                 many.begin(1 + 2 * stream, "raftlog.v1.Broker/Produce");
@@ -246,7 +249,7 @@ class GreedyCallersTest extends AttackedNode {
                     .setMemberEpoch(7)
                     .build());
         }
-        // An unknown name makes the node refresh its metadata first, so send few requests with many names each.
+        // Each request with an unknown name triggers a metadata refresh, so send few requests with many names each.
         var names = GetMetadataRequest.newBuilder();
         var fetch = FetchRequest.newBuilder().setMaxBytes(1 << 20);
         var list = ListOffsetsRequest.newBuilder();
@@ -308,7 +311,7 @@ class GreedyCallersTest extends AttackedNode {
     }
 
     @Test
-    void metadataOfAnOffsetThatIsTooLongIsRefused() {
+    void oversizedOffsetMetadataIsRefused() {
         var committed = GroupsGrpc.newBlockingStub(channel)
                 .commitOffsets(CommitOffsetsRequest.newBuilder()
                         .setGroupId("g")

@@ -33,7 +33,10 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Callers that send invalid data to a real node's two ports, or too much, or nothing, while a client works with it. */
+/**
+ * Tests that a real node keeps serving a normal client while other callers send invalid, oversized or no data to its
+ * client and Raft ports.
+ */
 @Slow("thousands of malicious calls")
 class HostileCallersTest extends AttackedNode {
     private static final byte[] SETTINGS = RawHttp2.frame(0, 4, 0, 0, new byte[0]);
@@ -186,7 +189,7 @@ class HostileCallersTest extends AttackedNode {
                 channel, method, CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS), request);
     }
 
-    /** Nested messages, each the first field of the one around it. */
+    /** Returns a protobuf message that is nested to the given depth. */
     private static byte[] deep(int levels) {
         var bytes = new ByteArrayOutputStream();
         for (int i = 0; i < levels; i++) {
@@ -195,7 +198,7 @@ class HostileCallersTest extends AttackedNode {
         return bytes.toByteArray();
     }
 
-    /** Sends the bytes, and reads until the node closes the connection or is silent for a moment. */
+    /** Sends the bytes, and reads until the node closes the connection or the read times out. */
     private static void send(int port, byte[] bytes) throws IOException {
         try (var socket = new Socket("127.0.0.1", port)) {
             socket.setSoTimeout(200);

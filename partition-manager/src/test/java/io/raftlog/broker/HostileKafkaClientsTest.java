@@ -35,7 +35,10 @@ class HostileKafkaClientsTest extends AttackedNode {
         return new RawKafkaClient(cluster().node(1).kafkaAddress().orElseThrow());
     }
 
-    /** This test runs first, because the node would not log a kind of fault again that another test had just caused. */
+    /**
+     * This test must run first: the node logs each kind of error only once, so an earlier test could suppress the
+     * expected log lines.
+     */
     @Order(1)
     @Test
     void garbageClosesItsConnectionAndEachKindIsLoggedOnceWithItsHost() throws Exception {
@@ -89,7 +92,7 @@ class HostileKafkaClientsTest extends AttackedNode {
         }
     }
 
-    /** No handler may fail, whatever the request contains. */
+    /** No request, however corrupt, may cause an unexpected exception in a handler. */
     @Test
     void corruptedRequestsGetAResponseOrCloseTheConnection() throws Exception {
         Random random = new Random(7);

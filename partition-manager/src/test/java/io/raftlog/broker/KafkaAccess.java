@@ -15,7 +15,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Kafka's own clients for the nodes of a test cluster. Each bootstraps from one node. */
+/** Creates Kafka Java clients for a test cluster. Each client bootstraps from a single node. */
 record KafkaAccess(TestCluster nodes) {
     Admin admin(int node) {
         return Admin.create(settings(node, Map.of()));
@@ -27,7 +27,7 @@ record KafkaAccess(TestCluster nodes) {
 
     KafkaConsumer<String, String> consumer(int node, Map<String, Object> settings) {
         Map<String, Object> all = settings(node, settings);
-        // Closing a consumer waits for its pending fetch.
+        // Use a short fetch wait, because closing a consumer waits for its pending fetch.
         all.putIfAbsent("fetch.max.wait.ms", 50);
         return new KafkaConsumer<>(all, new StringDeserializer(), new StringDeserializer());
     }
@@ -45,7 +45,7 @@ record KafkaAccess(TestCluster nodes) {
         return future.get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /** Polls until it has this many records. Returns fewer after a timeout. */
+    /** Polls until {@code count} records have been read. Returns fewer records after a timeout. */
     static <K, V> List<ConsumerRecord<K, V>> read(KafkaConsumer<K, V> consumer, int count) {
         List<ConsumerRecord<K, V>> read = new ArrayList<>();
         long deadline = System.nanoTime() + TestCluster.TIMEOUT.toNanos();

@@ -65,7 +65,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Kafka's own Java client against four nodes, so that some node has no replica of a given partition. */
+/** Tests Kafka's Java client against four nodes, so that every partition has a node without a replica. */
 @Slow("four nodes, and clients that wait for their groups")
 class KafkaClientsTest {
     private static final int NODES = 4;
@@ -88,7 +88,7 @@ class KafkaClientsTest {
                 .start(NODES);
         nodes.awaitStable();
         kafka = new KafkaAccess(nodes);
-        // A node lists another one as a broker only after its first heartbeat.
+        // A node lists a peer as a broker only after it has received the peer's first heartbeat.
         for (int node = 1; node <= NODES; node++) {
             try (Admin admin = kafka.admin(node)) {
                 TestCluster.eventually()
@@ -247,7 +247,7 @@ class KafkaClientsTest {
     }
 
     @Test
-    void aTopicGrowsLosesItsRecordsAndIsDeletedByItsId() throws Exception {
+    void aTopicCanBeExpandedTruncatedAndDeletedById() throws Exception {
         TopicPartition first = new TopicPartition("purged", 0);
         try (Admin admin = kafka.admin(2)) {
             Uuid id = get(admin.createTopics(List.of(new NewTopic("purged", 1, (short) 3)))

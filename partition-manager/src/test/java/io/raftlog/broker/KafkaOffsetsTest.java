@@ -19,7 +19,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The position of Kafka's consumer when its records and their leader are gone. */
+/** Tests the position of a Kafka consumer after its records were deleted and the leader has changed. */
 @Slow("restarts a node")
 class KafkaOffsetsTest {
     private static final TopicPartition QUIET = new TopicPartition("quiet", 0);
@@ -40,7 +40,7 @@ class KafkaOffsetsTest {
             nodes.start();
             write(kafka, "c", "d", "e");
 
-            // Without a reset policy the consumer throws where it would otherwise skip.
+            // Disable auto.offset.reset, so that an invalid position throws instead of silently skipping records.
             assertThat(readAndCommit(kafka, "none", 3)).containsExactly("c", "d", "e");
         }
     }

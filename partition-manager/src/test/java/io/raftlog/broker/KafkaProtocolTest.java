@@ -36,7 +36,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka's protocol byte by byte: every request in every version, and invalid bytes. */
+/** Tests Kafka's wire protocol with a raw client: every request in every version, and malformed input. */
 class KafkaProtocolTest {
     private static TestCluster nodes;
 
@@ -124,7 +124,7 @@ class KafkaProtocolTest {
                 .add(new CreatableTopic().setName("led").setNumPartitions(10).setReplicationFactor((short) 1));
         try (RawKafkaClient client = connect()) {
             client.call(ApiKeys.CREATE_TOPICS, (short) 7, created);
-            // Request all topics, because the node does not wait for leaders before it answers such a request.
+            // Request all topics, because the node responds to such a request without waiting for leaders.
             var metadata = (MetadataResponse)
                     client.call(ApiKeys.METADATA, (short) 12, new MetadataRequestData().setTopics(null));
 
@@ -159,7 +159,7 @@ class KafkaProtocolTest {
 
     /** Together the batches exceed both the partition's and the connection's limit of bytes in flight. */
     @Test
-    void aProducerThatRunsAheadIsSlowedDownAndItsBatchesKeepTheirOrder() throws Exception {
+    void aFastProducerGetsBackpressureAndItsBatchesStayInOrder() throws Exception {
         short produce = 12;
         short listOffsets = 7;
         int batches = 40;

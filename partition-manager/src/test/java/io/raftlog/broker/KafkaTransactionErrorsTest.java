@@ -40,8 +40,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Misbehaving producers, in both versions of the transaction protocol. Each gets Kafka's error code, and none blocks
- * read_committed consumers.
+ * Tests misbehaving producers in both versions of the transaction protocol. Each must get the same error code as from
+ * Kafka, and must not block read_committed consumers.
  */
 @Slow("transactions wait for their timeouts")
 class KafkaTransactionErrorsTest {
@@ -55,9 +55,9 @@ class KafkaTransactionErrorsTest {
 
     /** The request versions of a transaction protocol. */
     private enum Protocol {
-        /** KIP-98. */
+        /** The original transaction protocol (KIP-98). */
         V1(11, 4),
-        /** KIP-890. */
+        /** The protocol with an epoch bump after each transaction (KIP-890). */
         V2(12, 5);
 
         final short produce;
@@ -137,7 +137,10 @@ class KafkaTransactionErrorsTest {
         awaitNoOpenTransaction(topic);
     }
 
-    /** In V1 a duplicate cannot be distinguished from the commit of the next transaction. */
+    /**
+     * Tests only protocol V2, because in V1 a duplicate commit is indistinguishable from the commit of the next
+     * transaction.
+     */
     @Test
     void aCommitThatArrivesTwiceDoesNotEndTheNextTransaction() throws Exception {
         String topic = create("twice");
@@ -157,7 +160,7 @@ class KafkaTransactionErrorsTest {
 
     @ParameterizedTest
     @EnumSource
-    void aDeletedTopicLeavesTheTransaction(Protocol protocol) throws Exception {
+    void aDeletedTopicIsRemovedFromTheTransaction(Protocol protocol) throws Exception {
         String kept = create("kept-" + protocol);
         String deleted = create("deleted-" + protocol);
         try (Producer producer = new Producer(protocol, kept, MAX_TIMEOUT_MS)) {
@@ -349,7 +352,7 @@ class KafkaTransactionErrorsTest {
             return request;
         }
 
-        /** Adopts the new epoch if the response has one. */
+        /** Ends the transaction, and adopts the new producer epoch if the response contains one. */
         Errors end(boolean commit) throws IOException {
             EndTxnResponseData ended =
                     ((EndTxnResponse) client.call(ApiKeys.END_TXN, protocol.end, endRequest(commit))).data();

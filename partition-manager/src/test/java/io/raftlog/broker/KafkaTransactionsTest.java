@@ -234,7 +234,9 @@ class KafkaTransactionsTest {
         return kafka.producer(1, Map.of("transactional.id", transactionalId));
     }
 
-    /** Reads all partitions to their ends, and at least until it has this many records. */
+    /**
+     * Reads all partitions to their end offsets, and continues until at least {@code atLeast} records have been read.
+     */
     private static List<ConsumerRecord<String, String>> read(String topic, String isolation, int atLeast) {
         try (var consumer = kafka.consumer(1, Map.of("isolation.level", isolation))) {
             List<TopicPartition> all = IntStream.range(0, PARTITIONS)

@@ -19,7 +19,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The errors for a port that cannot be opened. */
+/** Tests the errors that are reported when a port cannot be bound. */
 class ListenersTest {
     private static final NodeAddress LISTEN = new NodeAddress("127.0.0.1", 9401);
 

@@ -64,7 +64,7 @@ class MovedReplicasTest {
                 .untilAsserted(
                         () -> assertThat(nodes.files(outgoing).partitions()).isEmpty());
         List<String> written = writer.stop();
-        // The new replica votes: with one of the others stopped, nothing is committed without it.
+        // Verify that the new replica is a voter: with another replica stopped, a commit needs its acknowledgement.
         nodes.stop(target.get(1));
         nodes.append(id, "last");
         assertThat(nodes.readAll(id)).hasSize(written.size() + 1).containsAll(written);

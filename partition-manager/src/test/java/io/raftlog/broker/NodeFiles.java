@@ -37,7 +37,7 @@ record NodeFiles(Path root) {
                 .orElse(0);
     }
 
-    /** Deletes the checkpoint, and with it the effect of purged entries. */
+    /** Deletes the partition's checkpoint, so that the state from purged Raft entries is lost. */
     void loseCheckpoint(UUID group) throws IOException {
         Files.delete(partition(group).resolve("checkpoint"));
     }

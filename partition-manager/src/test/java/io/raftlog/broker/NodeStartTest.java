@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A single node: why it may refuse to start, and that it leaves nothing behind then. */
+/** Tests the reasons why a node refuses to start, and that a failed start leaks no resources. */
 class NodeStartTest {
     @TempDir
     private Path folder;

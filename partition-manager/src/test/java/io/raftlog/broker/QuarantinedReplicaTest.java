@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node with a replica that has lost its record of votes. */
+/** Tests a node with a replica whose Raft metadata file (term and vote) is missing. */
 @Slow("stops and starts nodes")
 class QuarantinedReplicaTest {
     @TempDir

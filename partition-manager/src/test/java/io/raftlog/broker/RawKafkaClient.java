@@ -105,7 +105,7 @@ final class RawKafkaClient implements AutoCloseable {
                 .setAllowAutoTopicCreation(true);
     }
 
-    /** A meaningful request for the most used APIs, and an empty one for the others. */
+    /** Returns a realistic request for the most common APIs, and an empty request for the others. */
     static ApiMessage request(ApiKeys api) {
         return switch (api) {
             case METADATA -> metadata();

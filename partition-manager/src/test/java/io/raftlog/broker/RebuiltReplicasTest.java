@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Replicas that lost acknowledged entries. The other nodes' Raft logs no longer begin with the first entry, so a
- * rebuild also needs the files of another replica.
+ * Tests the rebuilding of replicas that have lost acknowledged entries. The other nodes have purged the start of their
+ * Raft logs, so a rebuild has to copy the files of another replica.
  */
 @Slow("damages replicas and waits until they are rebuilt")
 @Timeout(180)

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three real nodes of which some or all are stopped and started. */
+/** Tests a cluster of three real nodes while some or all nodes are restarted. */
 class RestartedNodesTest {
     @TempDir
     private Path folder;

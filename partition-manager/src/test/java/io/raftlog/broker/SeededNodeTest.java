@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that was stopped for longer than the others keep their Raft logs. */
+/** Tests a node that was stopped for so long that the other nodes have purged the Raft entries that it needs. */
 @Slow("seeds all replicas of a node")
 class SeededNodeTest {
     private static final int STOPPED = 3;
@@ -40,7 +40,7 @@ class SeededNodeTest {
     }
 
     @Test
-    void itsReplicasAndItsMetadataAreSeededByTheOthers() throws Exception {
+    void aLaggingNodeIsSeededWithItsReplicasAndMetadata() throws Exception {
         PartitionId orders = nodes.createPartition("orders");
         UUID group = NodeFiles.groupOf(orders);
         nodes.append(orders, "first");
@@ -61,7 +61,7 @@ class SeededNodeTest {
         assertThat(nodes.metadata(STOPPED).getTopics(0).getConfigsMap())
                 .containsEntry(CONFIG, String.valueOf(BASE_VALUE + 7));
 
-        // With another node stopped, both quorums need the seeded one.
+        // With another node stopped, the partition and the metadata group both need the seeded node for a quorum.
         nodes.stop(nodes.leaderOf(orders) == 1 ? 1 : 2);
         nodes.append(orders, "last");
         assertThat(nodes.endOffset(orders)).isEqualTo(end + 1);

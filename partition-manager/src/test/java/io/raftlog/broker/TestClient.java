@@ -54,7 +54,7 @@ final class TestClient implements AutoCloseable {
         return GroupsGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Sends a batch on a stream of its own. The future fails if the stream does. */
+    /** Sends a batch on a new stream. The future fails if the stream fails. */
     CompletableFuture<ProduceResponse> send(long correlationId, PartitionId partition, ByteBuffer batch) {
         var result = new CompletableFuture<ProduceResponse>();
         StreamObserver<ProduceRequest> requests = BrokerGrpc.newStub(channel)

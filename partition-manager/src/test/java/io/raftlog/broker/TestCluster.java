@@ -60,10 +60,10 @@ final class TestCluster implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(60);
     static final UUID METADATA_GROUP = HostedMetadataGroup.groupIdOf("test");
 
-    /** For tests that rely on their leaders: a loaded machine must not cause elections. */
+    /** Settings with long timeouts, so that a loaded machine causes no elections in tests that need stable leaders. */
     static final Map<String, String> STEADY_LEADERS = Map.of("election.timeout.ms", "4000", "peer.silence.ms", "10000");
 
-    /** Raft logs are purged early and are not kept for replicas that lag. */
+    /** Settings with which Raft logs are purged early, even if a replica lags. */
     static final Map<String, String> SHORT_RAFT_LOGS =
             Map.of("raft.log.lag.bytes", "0", "checkpoint.interval.ms", "200");
 
@@ -71,7 +71,7 @@ final class TestCluster implements AutoCloseable {
         throw new AssertionError(reason, cause);
     };
 
-    /** Below the ephemeral range, so that no other socket is given the port of a stopped node. */
+    /** The ports are below the ephemeral range, so that the OS does not reuse the port of a stopped node. */
     private static final int MIN_PORT = 20_000;
 
     private static final int PORTS = 10_000;
@@ -161,9 +161,9 @@ final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until a request needs no retry: all running nodes are ready, have the same metadata and know the same
-     * leaders and brokers, no replica is moving, and each partition is led by its preferred leader if that node is
-     * running. Every Raft group must have a quorum.
+     * Waits until requests succeed without retries. This means that all running nodes are ready and agree on the
+     * metadata, leaders and brokers, that no replica is moving, and that each partition is led by its preferred leader
+     * if that node is running. Every Raft group must have a quorum.
      */
     void awaitStable() {
         eventually().untilAsserted(() -> {
@@ -178,7 +178,7 @@ final class TestCluster implements AutoCloseable {
                 assertThat(status.getMetadataLeaderId()).isEqualTo(metadata.getMetadataLeaderId());
                 assertThat(metadata(nodeId).getMetadataVersion()).isEqualTo(metadata.getMetadataVersion());
                 if (kafka) {
-                    // A node lists another one as a broker only after its first heartbeat.
+                    // A node lists a peer as a broker only after it has received the peer's first heartbeat.
                     assertThat(kafkaBrokers(nodeId)).containsExactlyInAnyOrderElementsOf(runningIds());
                 }
                 statuses.put(nodeId, status);
@@ -259,7 +259,7 @@ final class TestCluster implements AutoCloseable {
         // A long timeout avoids false suspicions. A stopped node is still detected quickly, by its closed port.
         settings.put("peer.silence.ms", "3000");
         settings.put("segment.bytes", "1048576");
-        // These are so small that every test takes checkpoints and purges Raft logs.
+        // Use small values, so that every test takes checkpoints and purges Raft logs.
         settings.put("raft.log.segment.bytes", "4096");
         settings.put("checkpoint.interval.ms", "500");
         settings.put("leader.balance.interval.ms", "100");

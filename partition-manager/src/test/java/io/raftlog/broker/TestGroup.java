@@ -31,7 +31,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** A consumer group over gRPC. Finds the coordinator, and waits until there is one. */
+/** A test client for one consumer group over gRPC. It retries until it has found the coordinator. */
 final class TestGroup {
     private static final Set<Integer> RETRY_ON_ANOTHER_NODE =
             Set.of(ErrorCode.NOT_COORDINATOR.id(), ErrorCode.COORDINATOR_LOADING.id(), ErrorCode.NOT_READY.id());
@@ -101,7 +101,7 @@ final class TestGroup {
                 CommitOffsetsResponse::getError);
     }
 
-    /** A member that follows its assignment. */
+    /** Creates a member that accepts every assignment that it receives. */
     Member member(String clientId, String instanceId, String... topics) {
         return new Member(
                 clientId,
@@ -135,7 +135,7 @@ final class TestGroup {
 
     final class Member {
         final ByteString id;
-        /** The id as responses show it. */
+        /** The member id in the string form that responses use. */
         final String shownId;
 
         private final String clientId;
@@ -164,7 +164,7 @@ final class TestGroup {
             return heartbeat();
         }
 
-        /** A static member leaves temporarily. */
+        /** Leaves the group temporarily, as a static member does. */
         GroupHeartbeatResponse leaveTemporarily() {
             epoch = -2;
             return heartbeat();
@@ -199,7 +199,10 @@ final class TestGroup {
             return response;
         }
 
-        /** Joins again if the member was removed: creating a topic may take longer than its session timeout. */
+        /**
+         * Sends heartbeats until the member owns this many partitions. The member rejoins if it was removed, because
+         * creating a topic may take longer than its session timeout.
+         */
         void awaitPartitions(int count) {
             eventually().until(() -> {
                 if (heartbeat().hasError()) {

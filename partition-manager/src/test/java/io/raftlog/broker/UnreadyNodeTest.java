@@ -30,7 +30,7 @@ class UnreadyNodeTest {
     private Path folder;
 
     @Test
-    void itDoesNotBecomeALeaderUntilItIsReady() throws Exception {
+    void aNodeDoesNotBecomeLeaderUntilItIsReady() throws Exception {
         try (TestCluster nodes = new TestCluster(folder, 3).start()) {
             ByteString orders = nodes.createStable("orders", 3, Map.of());
             PartitionId preferring = TestClient.partition(orders, partitionPreferring(nodes, 3));
@@ -44,7 +44,7 @@ class UnreadyNodeTest {
             Node unready = nodes.launch(3);
 
             nodes.append(preferring, "b");
-            // The writes outlast the delay of the leader balancer. The ready node must accept them all.
+            // Keep writing for longer than the leader balancer's delay. All writes must succeed on the ready node.
             for (int write = 0; write < WRITES; write++) {
                 nodes.append(preferring, "c");
             }

@@ -23,12 +23,15 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** A cluster whose nodes are added, drained and removed in random order, while the steps of moves are reported. */
+/**
+ * Checks the membership rules while nodes are added, drained and removed, and reassignment steps are reported, in
+ * random order.
+ */
 class ClusterMembershipProperties {
     private static final int NODES = 6;
     private static final int STEPS = 40;
 
-    /** The metadata of one try, and its source of random numbers. */
+    /** The state of one property try: the metadata and the random number generator. */
     private static final class World {
         final MetadataFixture metadata = new MetadataFixture().nodes(4);
         final Random random;
@@ -99,7 +102,7 @@ class ClusterMembershipProperties {
             }
         }
 
-        /** Reports every step until none is left. Fails if that never ends. */
+        /** Completes all reassignments by reporting their steps. Fails if they do not terminate. */
         void finish() {
             for (int i = 0; !image().membership().reassignments().isEmpty(); i++) {
                 assertThat(i).as("steps to the end of %s", image().membership()).isLessThan(10_000);

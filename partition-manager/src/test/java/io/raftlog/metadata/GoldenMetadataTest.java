@@ -23,8 +23,8 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code golden-metadata.txt} holds what nodes have written at each cluster level, as level, name and bytes. These
- * bytes must stay readable forever, and a node must write exactly these bytes while the cluster is at that level.
+ * Tests the stored formats against {@code golden-metadata.txt}, whose lines have a cluster level, a name and the bytes.
+ * These bytes must stay readable forever, and a node must write exactly these bytes while the cluster is at that level.
  *
  * <p>Level 1 is frozen, and level 2 may change until the first release. A new kind of command, or a new field of an old
  * command, belongs to the level after the last frozen level: see CONTRIBUTING.md.

@@ -23,7 +23,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Damaged commands, replies and snapshots: each is decoded, or refused with the documented exception. */
+/** Tests that a damaged command, reply or snapshot is either decoded, or rejected with the documented exception. */
 class HostileMetadataProperties {
     private static final UUID TOPIC = new PartitionId(new UUID(7, 0), 0).topicId();
 

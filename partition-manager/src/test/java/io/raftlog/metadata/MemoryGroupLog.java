@@ -17,8 +17,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The metadata group in memory, as the group coordinator sees it. Proposals wait until they are applied. A leader
- * change loses the proposals after a given point, and the replies to those before it.
+ * An in-memory metadata group for coordinator tests. Proposals are queued until the test applies them. On a leader
+ * change, the oldest proposals are committed without a reply and the others are lost.
  */
 public final class MemoryGroupLog {
     private record Proposal(Command command, CompletableFuture<MetadataReply> reply) {}
@@ -58,7 +58,7 @@ public final class MemoryGroupLog {
         return state.groupLog();
     }
 
-    /** The log as the leader uses it. */
+    /** Returns the current leader's view of the group log. */
     public GroupLog leader() {
         return leadership;
     }
@@ -75,7 +75,7 @@ public final class MemoryGroupLog {
         }
     }
 
-    /** The oldest proposal is lost; those after it are committed. */
+    /** Drops the oldest proposal, and commits the later ones. */
     public void lose() {
         if (!proposals.isEmpty()) {
             proposals.remove().reply().completeExceptionally(new IllegalStateException("lost"));
@@ -135,7 +135,7 @@ public final class MemoryGroupLog {
             if (deposed) {
                 lostReplies.add(reply);
             } else {
-                // Encoded and decoded, as over the network.
+                // Encode and decode the command, as replication would.
                 proposals.add(new Proposal(
                         MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(command, Format.NEWEST_LEVEL)), reply));
             }

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/** A metadata state with short methods for commands, applied as the metadata group would. */
+/** A metadata state with helper methods that apply commands as the metadata group would. */
 final class MetadataFixture {
     final MetadataState state = new MetadataState();
     private long lastTopic;

@@ -70,7 +70,7 @@ class MetadataProperties {
     }
 
     @Property
-    void everyPartitionHasAsManyDifferentRegisteredReplicasAsItsTopicPromises(
+    void everyPartitionHasReplicationFactorDistinctRegisteredReplicas(
             @ForAll("commands") List<Command> commands) {
         MetadataFixture metadata = new MetadataFixture();
 

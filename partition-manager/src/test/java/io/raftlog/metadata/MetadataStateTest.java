@@ -47,7 +47,7 @@ class MetadataStateTest {
     }
 
     @Test
-    void aNodeThatHoldsLessGetsTheNextReplicas() {
+    void theLeastLoadedNodeGetsTheNextReplicas() {
         metadata.nodes(3);
         metadata.create("old", 4, 3);
         metadata.accept(MetadataFixture.registration(4, 9404));
@@ -184,7 +184,7 @@ class MetadataStateTest {
     }
 
     @Test
-    void morePartitionsNeedTheFlagThatSaysKeyOrderBreaks() {
+    void addingPartitionsRequiresAcceptKeyOrderBreak() {
         metadata.nodes(3);
         RegisteredTopic before = metadata.create("orders", 6, 3);
 
@@ -199,7 +199,7 @@ class MetadataStateTest {
     }
 
     @Test
-    void fewerPartitionsAreRefusedWhateverTheFlag() {
+    void reducingThePartitionCountIsAlwaysRefused() {
         metadata.nodes(3);
         metadata.create("orders", 6, 3);
 
@@ -393,7 +393,7 @@ class MetadataStateTest {
     }
 
     @Test
-    void assignedNodesMustBeDifferentActiveAndAsManyForEachPartition() {
+    void assignmentsMustHaveDistinctActiveNodesAndEqualSizes() {
         metadata.nodes(4);
         UUID id = metadata.create("orders", 1, 3).id();
 

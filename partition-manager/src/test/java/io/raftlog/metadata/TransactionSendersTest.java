@@ -19,9 +19,12 @@ class TransactionSendersTest {
     private MetadataFixture metadata = new MetadataFixture();
     private long number;
 
-    /** The proposing node got no reply, and the producer continued through another node. */
+    /**
+     * A commit is duplicated because the proposing node got no reply, while the producer continues through another
+     * node.
+     */
     @Test
-    void aLateCopyOfACommitDoesNotEndTheNextTransaction() {
+    void aDuplicateCommitDoesNotEndTheNextTransaction() {
         var offsets = TransactionChanges.enlist("tx", PRODUCER, (short) 0, Set.of(), true, 0);
         Command commit = from(1, TransactionChanges.decide("tx", PRODUCER, (short) 0, true, 0));
         metadata.accept(from(2, TransactionChanges.begin("tx", 60_000, PRODUCER, -1, (short) -1, 0)));
@@ -44,7 +47,7 @@ class TransactionSendersTest {
         assertThat(phase(resumed)).isEqualTo(Phase.ONGOING);
     }
 
-    /** The node was paused before it read the request, and the producer retried at the next coordinator. */
+    /** A paused node handles a commit late, after the producer has already retried it on the next coordinator. */
     @Test
     void aCommitOfAnEarlierCoordinatorDoesNotEndTheNextTransaction() {
         var offsets = TransactionChanges.enlist("tx", PRODUCER, (short) 0, Set.of(), true, 0);

@@ -52,7 +52,7 @@ final class Detectors {
         return new Detector(
                 PARTITION_MANAGER,
                 HOSTED + "HostedGroupsProperties",
-                "whateverHappensNoOffsetGoesBackAndNoPartitionHasTwoOwners",
+                "offsetsNeverRegressAndNoPartitionHasTwoOwners",
                 PURE,
                 expectedFailure);
     }

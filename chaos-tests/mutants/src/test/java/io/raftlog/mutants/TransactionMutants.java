@@ -22,7 +22,7 @@ final class TransactionMutants {
                     List.of(in(METADATA + "MetadataState", "changeTransactions")
                             .calls(METADATA + "TransactionSenders", "isNew")
                             .becomes(METADATA + "MetadataBugs#alwaysNew")),
-                    lateCommit("aLateCopyOfACommitDoesNotEndTheNextTransaction")),
+                    lateCommit("aDuplicateCommitDoesNotEndTheNextTransaction")),
             new Mutant(
                     "M15-coordinator",
                     "a commit that an earlier coordinator received ends the producer's next transaction",
@@ -39,7 +39,7 @@ final class TransactionMutants {
                     new Detector(
                             PARTITION_MANAGER,
                             HOSTED + "KafkaGroupsTest",
-                            "anEndThatArrivesLateDoesNotEndTheNextTransaction",
+                            "aLateMarkerDoesNotEndTheNextTransaction",
                             PURE,
                             "completed exceptionally")),
             new Mutant(
@@ -124,7 +124,7 @@ final class TransactionMutants {
                     new Detector(
                             PARTITION_MANAGER,
                             HOSTED + "MemberTransactionsTest",
-                            "anOffsetOfADeletedTopicIsNotThatOfTheNextOneOfItsName",
+                            "aRecreatedTopicDoesNotInheritOffsets",
                             PURE,
                             "offset=500")));
 
@@ -153,7 +153,7 @@ final class TransactionMutants {
         return new Detector(
                 PARTITION_MANAGER,
                 HOSTED + "TransactionalOffsetsProperties",
-                "theLastWrittenOfTheCommittedOffsetsCounts",
+                "theLastWrittenCommittedOffsetWins",
                 PURE,
                 "after \\[");
     }
@@ -167,7 +167,7 @@ final class TransactionMutants {
         return new Detector(
                 PARTITION_MANAGER,
                 "io.raftlog.broker.transaction.TransactionMarkersTest",
-                "aTransactionIsOverOnceEachPartitionHasItsMarker",
+                "aTransactionCompletesOnceEachPartitionHasItsMarker",
                 PURE,
                 expectedFailure);
     }

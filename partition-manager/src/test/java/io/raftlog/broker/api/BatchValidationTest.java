@@ -50,7 +50,7 @@ class BatchValidationTest {
     }
 
     @Test
-    void batchesThatGrowWaitUntilEarlierOnesComplete() {
+    void batchesThatExpandWaitForEarlierOnesToComplete() {
         var first = send(0, 1, CompressionCodec.ZSTD, UNCOMPRESSED);
         send(0, 2, CompressionCodec.ZSTD, UNCOMPRESSED);
         send(0, 3, CompressionCodec.ZSTD, UNCOMPRESSED);

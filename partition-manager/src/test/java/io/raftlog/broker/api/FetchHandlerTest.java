@@ -47,7 +47,7 @@ class FetchHandlerTest {
     }
 
     @Test
-    void aFetchWaitsUntilEnoughBytesAreThere() {
+    void aFetchWaitsUntilMinBytesAreAvailable() {
         CompletableFuture<FetchReply<ByteBuffer>> waiting = handler.read(request(10_000, 1_000, 0));
 
         first.append(MemoryNode.batch(600));
@@ -56,7 +56,7 @@ class FetchHandlerTest {
 
         assertThat(afterOne).isFalse();
         assertThat(bytes(waiting.join(), 0)).isGreaterThan(1_200);
-        assertThat(first.reads).as("reads, however often it looked").hasValue(1);
+        assertThat(first.reads).as("reads, regardless of the number of polls").hasValue(1);
         assertThat(first.open).hasValue(0);
     }
 
@@ -88,7 +88,7 @@ class FetchHandlerTest {
     }
 
     @Test
-    void onePartitionThatIsRefusedDoesNotHideTheOthers() {
+    void anErrorInOnePartitionDoesNotAffectTheOthers() {
         first.append(MemoryNode.batch(100));
         PartitionId unknown = new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), 0);
         FetchRequest request = new FetchRequest(
@@ -160,7 +160,7 @@ class FetchHandlerTest {
                 .isLessThan(500_000 + 401_000);
     }
 
-    /** Two MiB is half a G1 region of a node's heap; see server-jvm.options. */
+    /** The limit of 2 MiB is half a G1 region of a node's heap; see server-jvm.options. */
     @Test
     void aPartitionReturnsLessThanTwoMebibytesAtATimeAndNoFetchWaitsForMore() {
         for (int batch = 0; batch < 4; batch++) {
@@ -197,7 +197,7 @@ class FetchHandlerTest {
     }
 
     @Test
-    void recordsThatAreLeftInTheirFilesNeedNoBudgetAndAreKeptUntilTheReplyIsClosed() {
+    void zeroCopyRecordsNeedNoBudgetAndAreRetainedUntilTheReplyIsClosed() {
         first.append(MemoryNode.batch(100));
         assertThat(node.fetchMemory.tryAcquire(MemoryNode.FETCH_MEMORY)).isTrue();
 

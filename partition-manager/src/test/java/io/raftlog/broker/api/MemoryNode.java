@@ -64,8 +64,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Node 1 of a cluster of three, without network, disk or clock. It has a real metadata state machine and partitions in
- * memory. Everything runs on the calling thread, and time advances only in {@link #runTimers}.
+ * An in-memory node 1 of a three-node cluster, with a real metadata state machine and in-memory partitions. Everything
+ * runs on the calling thread, and time advances only in {@link #runTimers}.
  */
 public final class MemoryNode implements LocalPartitions, MetadataGroup, RequestTimer {
     public static final int NODE = 1;
@@ -74,7 +74,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     static final long IN_FLIGHT = 1 << 20;
     static final long FETCH_MEMORY = 4 << 20;
 
-    /** Nodes that this one suspects. */
+    /** The nodes that this node's failure detector suspects. */
     final Set<Integer> suspected = new HashSet<>();
 
     public final Map<PartitionId, MemoryPartition> partitions = new LinkedHashMap<>();
@@ -94,7 +94,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     private final List<Runnable> due = new ArrayList<>();
     private long index;
 
-    /** If set, every proposal fails with this. */
+    /** If present, supplies the exception with which every proposal fails. */
     Optional<Supplier<Throwable>> failure = Optional.empty();
 
     public volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
@@ -144,7 +144,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
         return new PartitionLeaders(NODE, this, reported, suspected::contains, this, executor, () -> nanos);
     }
 
-    /** All handlers. The group coordinator belongs to a node that does not lead the metadata group. */
+    /** Creates all handlers. {@code groups} is the coordinator of a node that does not lead the metadata group. */
     public Handlers handlers(HostedGroups groups) {
         InstantSource clock = InstantSource.system();
         var listOffsets = new ListOffsetsHandler(routing, Duration.ofSeconds(30), Runnable::run);

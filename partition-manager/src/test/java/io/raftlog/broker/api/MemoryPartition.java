@@ -45,7 +45,7 @@ public final class MemoryPartition implements LocalPartition {
     public final List<Integer> appends = new ArrayList<>();
     /** The transactions that were ended. Their markers are recorded here and not written to the log. */
     public final List<TransactionEnd> ended = new ArrayList<>();
-    /** How often records were read, and how many results are not closed. */
+    /** The number of reads, and the number of read results that have not been closed. */
     public final AtomicInteger reads = new AtomicInteger();
 
     public final AtomicInteger open = new AtomicInteger();

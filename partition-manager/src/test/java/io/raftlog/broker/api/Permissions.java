@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 public final class Permissions {
     private Permissions() {}
 
-    /** Such as {@code READ Group(billing), READ Topic(orders)}. A topic id is not printed. */
+    /** Formats permissions, for example as {@code READ Group(billing), READ Topic(orders)}. Topic ids are omitted. */
     public static String text(List<Permission> permissions) {
         return permissions.isEmpty()
                 ? "nothing"

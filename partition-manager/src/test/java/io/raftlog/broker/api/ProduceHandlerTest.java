@@ -68,7 +68,7 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void aTopicWithLogAppendTimeGivesItsRecordsTheTimeOfTheirAppend() {
+    void logAppendTimeOverwritesRecordTimestamps() {
         node.apply(Commands.alterTopic(
                 orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false, List.of()));
 
@@ -83,7 +83,7 @@ class ProduceHandlerTest {
     }
 
     @Test
-    void copiesKeepTheirTimestampsAndTakeTheOffsetsThatTheyHad() {
+    void copiedBatchesKeepTheirTimestampsAndOffsets() {
         node.apply(Commands.alterTopic(
                 orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false, List.of()));
         ByteBuffer gap = EmptyBatch.spanning(0, 1_000_000, 0);

@@ -45,7 +45,8 @@ class DialableHostsProperties {
         try {
             var settings = new HashMap<>(JOINING_NODE);
             if (key.equals("cluster.nodes")) {
-                // The default is a loopback address, which must not be advertised to other machines.
+                // Set the advertised addresses, because the default is loopback, which must not be advertised to other
+                // machines.
                 settings.putAll(Map.of("advertised", "here:9401", "raft.advertised", "here:9501"));
             }
             settings.put(key, value);
@@ -117,7 +118,7 @@ class DialableHostsProperties {
                                 .ofMaxLength(12)
                                 .map(literal -> "[" + literal + "]"),
                         Arbitraries.of("localhost", "10.0.0.7", "[::1]", "[fe80::1%eth0]", "a.example.org.", "a_b"))
-                // Not tested here: blanks around a value are removed, and wildcards are only valid for listening.
+                // Exclude two special cases: the parser trims whitespace, and wildcards are valid only for listening.
                 .map(String::trim)
                 .filter(host -> !host.equals("0.0.0.0") && !host.equals("[::]"))
                 .map(host -> host + ":9401");

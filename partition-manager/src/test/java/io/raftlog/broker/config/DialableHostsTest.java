@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The errors for a host that clients or other nodes cannot connect to. */
+/** Tests the errors for an address that clients or other nodes cannot connect to. */
 class DialableHostsTest {
     private static final String HOST_NAME_RULE =
             "a name has letters, digits and inner hyphens, with single dots between its"

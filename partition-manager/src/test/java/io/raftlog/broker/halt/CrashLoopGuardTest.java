@@ -37,7 +37,7 @@ class CrashLoopGuardTest {
     }
 
     @Test
-    void differentReasonsAreNoLoop() {
+    void haltsWithDifferentReasonsAreNotACrashLoop() {
         halted(0, "apply of entry 7 failed");
         halted(1, "writing the Raft log failed");
         halted(2, "apply of entry 7 failed");
@@ -46,7 +46,7 @@ class CrashLoopGuardTest {
     }
 
     @Test
-    void haltsFarApartAreNoLoop() {
+    void haltsFarApartAreNotACrashLoop() {
         halted(0, "apply of entry 7 failed");
         halted(5, "apply of entry 7 failed");
         halted(11, "apply of entry 7 failed");
@@ -55,7 +55,7 @@ class CrashLoopGuardTest {
     }
 
     @Test
-    void aClockThatWasSetBackMakesNoLoop() {
+    void haltsAroundABackwardClockJumpAreNotACrashLoop() {
         halted(600, "apply of entry 7 failed");
         halted(650, "apply of entry 7 failed");
         halted(0, "apply of entry 7 failed");

@@ -19,7 +19,7 @@ import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 
 /**
- * Damaged contents of the file {@code halted}: readable notes are returned, all others are left out, and a new note can
+ * Tests a damaged {@code halted} file: intact notes are returned, damaged notes are skipped, and a new note can still
  * be written.
  */
 class HostileHaltNotesProperties {

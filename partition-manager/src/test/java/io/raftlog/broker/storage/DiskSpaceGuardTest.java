@@ -21,7 +21,7 @@ class DiskSpaceGuardTest {
 
     private final SmallDisk disk = new SmallDisk();
 
-    /** A disk of any size; the files in its directory use its space. */
+    /** A simulated disk whose free space is reduced by the files in its directory. */
     private final class SmallDisk implements DiskUsage {
         private long freeWithoutFiles = 500 * MIB;
 

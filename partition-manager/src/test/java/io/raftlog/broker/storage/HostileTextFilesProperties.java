@@ -28,7 +28,9 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 
-/** Damaged configurations and identity files: each is valid, or is refused with the name of the file. */
+/**
+ * Tests that a damaged configuration or identity file is either parsed, or rejected with an error that names the file.
+ */
 class HostileTextFilesProperties {
     private static final Map<String, String> MINIMAL = Map.of(
             "cluster.id", "c", "node.id", "1", "data.dir", "d", "cluster.nodes", "1@127.0.0.1:9501,2@127.0.0.1:9502");

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class NativeCodecsTest {
-    /** Uses every codec, and ends as a killed process does: without shutdown hooks. */
+    /** A process that loads every codec, and then halts without running shutdown hooks, as if it were killed. */
     static final class KilledNode {
         public static void main(String[] arguments) {
             int unusable = NativeCodecs.prepare(1, Path.of(arguments[0])).size();

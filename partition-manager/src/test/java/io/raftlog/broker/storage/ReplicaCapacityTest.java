@@ -35,10 +35,10 @@ class ReplicaCapacityTest {
         assertThat(of(20_000, 32_768, 384 << 20).replicas()).isGreaterThanOrEqualTo(1_000);
     }
 
-    /** Linux reports the end of a file in {@code /proc/sys} after the first read, however short that read was. */
+    /** Files in {@code /proc/sys} report end of file after the first read, even a short one. */
     @Test
     @EnabledOnOs(OS.LINUX)
-    void theWholeLimitOfTheKernelIsRead() {
+    void aKernelLimitIsReadWithoutTruncation() {
         assertThat(ReplicaCapacity.read(Path.of("/proc/sys/kernel/pid_max"))).isGreaterThan(300);
         assertThat(ReplicaCapacity.read(Path.of("/proc/sys/kernel/no_such_limit")))
                 .isEqualTo(Long.MAX_VALUE);

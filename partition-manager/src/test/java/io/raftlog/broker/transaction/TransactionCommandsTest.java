@@ -42,7 +42,10 @@ class TransactionCommandsTest {
             return 1;
         }
 
-        /** Gives each new producer the id that was proposed for it; returns how many there were in the entry. */
+        /**
+         * Completes the oldest proposal, giving each producer its proposed id. Returns the number of commands in the
+         * entry.
+         */
         int completeNext() {
             Proposal next = proposals.remove();
             next.reply()
@@ -62,7 +65,7 @@ class TransactionCommandsTest {
     private final TransactionCommands commands = new TransactionCommands(group);
 
     @Test
-    void commandsWaitForTheEntryBeforeThemUntilThereAreTooMany() {
+    void commandsQueueBehindTheInFlightEntryUpToALimit() {
         List<CompletableFuture<TransactionReply>> sent =
                 IntStream.rangeClosed(0, MAX_QUEUED).mapToObj(this::begin).toList();
 
@@ -92,7 +95,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void commandsShareAnEntryAlthoughThoseForAnotherCoordinatorAreBetweenThem() {
+    void interleavedCommandsAreBatchedByCoordinatorEpoch() {
         begin(0);
         for (int i = 1; i <= 6; i++) {
             commands.send(command(i), i % 2);

@@ -31,7 +31,7 @@ class TransactionExpirationTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, -1_800_000, -864_000_000, 86_400_000})
-    void aTransactionLastsAsLongAsItsTimeoutWhereverTheClockJumps(long jumpMs) {
+    void clockJumpsDoNotAffectTransactionTimeouts(long jumpMs) {
         open("t");
         pass(1_000);
         nowMs += jumpMs;

@@ -80,7 +80,7 @@ class TransactionGateTest {
         assertThat(successor.epoch()).isGreaterThan(producer.epoch());
     }
 
-    /** A client may write as soon as its commit is acknowledged. The markers are still being written then. */
+    /** A client may write as soon as its commit is acknowledged, while the markers are still being written. */
     @Test
     void theNextTransactionBeginsWhenTheOneBeforeHasEnded() {
         enlist(partition);
@@ -112,7 +112,10 @@ class TransactionGateTest {
         assertThat(added).isCompletedWithValue(new TransactionReply.Done());
     }
 
-    /** A partition without a leader gets no marker. That must not be fatal for its producer. */
+    /**
+     * A marker cannot be written while its partition has no leader. The resulting delay must not be fatal for the
+     * producer.
+     */
     @Test
     void aBatchThatTimesOutBehindThePreviousTransactionIsRetriable() {
         enlist(partition);
@@ -156,12 +159,12 @@ class TransactionGateTest {
     }
 
     @Test
-    void anAbortFromOutsideSucceedsIfItComesFirst() {
+    void anAdminAbortSucceedsIfItPrecedesTheCommit() {
         assertThat(abort(this::fence)).isCompletedWithValue(Optional.empty());
     }
 
     @Test
-    void anAbortFromOutsideIsRefusedIfTheCommitComesFirst() {
+    void anAdminAbortIsRefusedIfTheCommitPrecedesIt() {
         var refusal = abort(() -> {
             next();
             fence();
@@ -171,7 +174,7 @@ class TransactionGateTest {
     }
 
     @Test
-    void anAbortFromOutsideThatIsNotAppliedHasAnUnknownOutcome() {
+    void anUnappliedAdminAbortHasAnUnknownOutcome() {
         var refusal = abort(() -> {});
         timeouts.get(0).run();
 

@@ -24,7 +24,7 @@ class TransactionMarkersTest {
     private final MemoryNode node = new MemoryNode();
 
     @Test
-    void aTransactionIsOverOnceEachPartitionHasItsMarker() {
+    void aTransactionCompletesOnceEachPartitionHasItsMarker() {
         PartitionId first = log.createTopic("payments", 2);
         PartitionId second = new PartitionId(first.topicId(), 1);
         MemoryPartition led = node.host(first);

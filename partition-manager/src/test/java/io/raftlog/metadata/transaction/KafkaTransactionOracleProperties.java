@@ -23,7 +23,10 @@ import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.coordinator.transaction.TxnTransitMetadata;
 import org.apache.kafka.server.common.TransactionVersion;
 
-/** The same commands lead a transactional id to the same state as Kafka's own class. */
+/**
+ * Checks that a sequence of commands leaves a transactional id in the same state as in Kafka's
+ * {@link TransactionMetadata}.
+ */
 class KafkaTransactionOracleProperties {
     private static final UUID TOPIC = new UUID(1, 0);
     private static final int TIMEOUT_MS = 100;
@@ -57,7 +60,7 @@ class KafkaTransactionOracleProperties {
 
     private static TransactionChange command(
             Random random, boolean v2, long nowMs, long newId, Transactions ours, List<TransactionReply.Begun> known) {
-        // Mostly the present producer, sometimes one of its predecessors.
+        // Usually send as the current producer, and sometimes as one of its predecessors.
         int age = random.nextInt(4) == 0 ? random.nextInt(known.size()) : 0;
         TransactionReply.Begun producer = known.get(known.size() - 1 - age);
         Transaction now = ours.find("t").orElseThrow();
@@ -116,7 +119,7 @@ class KafkaTransactionOracleProperties {
                                 : 0);
     }
 
-    /** Kafka's state class, driven as its coordinator does. */
+    /** The oracle: Kafka's transaction state, updated in the same way as by Kafka's coordinator. */
     private static final class Kafka {
         private final TransactionMetadata state;
         /**

@@ -15,9 +15,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * Each transaction has its own producer epoch: Kafka's client gets one through KIP-890, and a group member begins each
- * transaction with a new epoch. So a command of an earlier transaction has no effect on the current transaction, even
- * when the epochs of a producer id are exhausted.
+ * Checks that a delayed command of an earlier transaction does not affect the current one, even when the epochs of a
+ * producer id are exhausted. This holds because each transaction has its own producer epoch, both for Kafka clients
+ * (KIP-890) and for SDK group members.
  */
 class LateCopiesProperties {
     private static final UUID TOPIC = new UUID(1, 0);

@@ -39,7 +39,7 @@ class LeaderBalancerTest {
     }
 
     @Test
-    void aPartitionThatThisNodeShouldLeadStays() throws Exception {
+    void thePreferredLeaderKeepsItsLeadership() throws Exception {
         groups.lead(orders.partitionId(0).asUuid(), 7, follower(2, 0, 10), follower(3, 0, 10));
 
         passes(5);

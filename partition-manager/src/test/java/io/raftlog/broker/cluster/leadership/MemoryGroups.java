@@ -18,7 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/** Raft groups that only record what is done to them. */
+/** A fake {@link RaftGroups} that records the calls made to it. */
 public final class MemoryGroups implements RaftGroups {
     record Transfer(UUID group, int to) {}
 
@@ -37,7 +37,7 @@ public final class MemoryGroups implements RaftGroups {
     /** Nodes that do not respond. */
     public final Set<Integer> unreachable = new HashSet<>();
 
-    /** Run after each removal. */
+    /** A hook that runs after each removal. */
     public Runnable onRemoval = () -> {};
 
     final List<Transfer> transfers = new ArrayList<>();
@@ -121,7 +121,7 @@ public final class MemoryGroups implements RaftGroups {
         return CompletableFuture.completedFuture(transfersSucceed);
     }
 
-    /** This node leads the group, with these followers. */
+    /** Makes this node the leader of the group, with the given followers. */
     public void lead(UUID groupId, long commitIndex, RaftGroupStatus.Follower... followers) {
         members.putIfAbsent(groupId, List.of());
         statuses.put(groupId, new RaftGroupStatus(1, 1, true, true, commitIndex, commitIndex, List.of(followers)));

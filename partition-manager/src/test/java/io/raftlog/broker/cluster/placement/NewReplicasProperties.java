@@ -29,8 +29,8 @@ import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
 
 /**
- * A node that is killed repeatedly, and loses replicas while it is down. A replica that was open may have acknowledged
- * entries, whatever the metadata says, so it must never vote with an empty log.
+ * Simulates a node that is killed repeatedly and loses replicas while it is down. A replica that has been open may have
+ * acknowledged entries, regardless of the metadata, so it must never vote with an empty log.
  */
 class NewReplicasProperties {
     private static final int STEPS = 40;

@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Nothing is kept of a deleted group, however it was deleted. */
+/** Tests that a deleted group leaves no records behind, regardless of how it was deleted. */
 class DeletedGroupNotesTest {
     private static final UUID MEMBER = new UUID(5, 1);
     private static final int BEYOND_EMPTY_GROUP_RETENTION_MS = 11 * 60_000;

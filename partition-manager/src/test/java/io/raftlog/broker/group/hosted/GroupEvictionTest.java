@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** At a limit, the groups that Kafka would have deleted are evicted, and no others. */
+/** Tests that reaching a limit evicts only those groups that Kafka would have expired. */
 class GroupEvictionTest extends KafkaGroupRequests {
     private static final int PLENTY = 1_000;
     private static final long RETENTION_MS = SimulatedGroups.RETENTION.toMillis();

@@ -18,7 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The reported lag of a group is never too small. Each of three partitions has the records 10 to 19. */
+/** Tests that the lag of a group is never underreported. Each of the three partitions has the records 10 to 19. */
 class GroupLagTest {
     private static final UUID MEMBER = new UUID(5, 1);
 
@@ -26,7 +26,7 @@ class GroupLagTest {
     private final FixedLogs logs = new FixedLogs();
 
     @Test
-    void aGroupThatEndedBeforeItsFirstCommitHasAllRecordsBeforeIt() {
+    void aGroupThatNeverCommittedLagsByAllRecords() {
         join();
         leave();
 
@@ -46,7 +46,7 @@ class GroupLagTest {
     }
 
     @Test
-    void theTotalIsUnknownIfOnePartitionIs() {
+    void theTotalLagIsUnknownIfOnePartitionsLagIsUnknown() {
         join();
         logs.unreadable = OptionalInt.of(2);
 

@@ -20,7 +20,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Many groups, members and offsets: additions beyond a limit are refused, existing ones are not affected. */
+/**
+ * Tests the limits on groups, members and offsets: additions beyond a limit are refused, and existing entries are
+ * unaffected.
+ */
 class GroupLimitsTest {
     private static final int PLENTY = 1_000;
     private static final int PARTITIONS = 5;

@@ -17,14 +17,17 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Members that send heartbeats only when they join, leave, or are woken; no time passes. */
+/**
+ * Tests that wake-ups alone complete a rebalance. The clock does not advance, so members send heartbeats only when they
+ * join, leave or are woken.
+ */
 class HeartbeatWaitersProperties {
     private static final int PARTITIONS = 12;
     private static final int MAX_MEMBERS = 6;
     private static final int MEMBERSHIP_CHANGES = 15;
     /**
-     * A bound on the heartbeats until the group is stable. One member revokes, another takes over, and both may be
-     * woken once more for each other member.
+     * An upper bound on the heartbeats needed to stabilize the group. Moving a partition takes heartbeats from both the
+     * old and the new owner, and each may be woken again for every other member.
      */
     private static final int MAX_HEARTBEATS = 20 * MAX_MEMBERS;
 
@@ -104,7 +107,7 @@ class HeartbeatWaitersProperties {
         }
     }
 
-    /** All members wait, and send heartbeats when woken, in random order, until none is woken. */
+    /** Lets all members long-poll and send a heartbeat when woken, in random order, until no member is woken. */
     private void pollUntilStable(Random random) {
         for (int beats = 0; beats <= MAX_HEARTBEATS; beats++) {
             List<SimulatedMember> woken = new ArrayList<>();

@@ -24,14 +24,14 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /**
- * The hosted coordinator with members that join, leave, fall silent and send late messages, and with leader changes at
- * any point, compared with a simple model: what was acknowledged.
+ * Checks the coordinator against a model of the acknowledged operations, while members join, leave, time out and send
+ * delayed messages, and while the leader changes at random points.
  */
 class HostedGroupsProperties {
     private static final int PARTITIONS = 6;
     private static final int MEMBERS = 4;
     private static final int STEPS = 120;
-    /** Heartbeats of each member after which the assignment must be settled. */
+    /** The number of heartbeats per member after which the assignment must be stable. */
     private static final int ROUNDS_TO_SETTLE = 6;
 
     private record SentHeartbeat(UUID memberId, int epoch, Set<PartitionId> owned) {}
@@ -118,7 +118,10 @@ class HostedGroupsProperties {
                             .doesNotContain(other.id));
         }
 
-        /** A member commits partitions that it believes to own; sometimes others, or a lower offset. */
+        /**
+         * Commits an offset, usually for a partition that the member believes it owns, but sometimes for another
+         * partition or with a lower offset.
+         */
         void commit(SimulatedMember member) {
             int partition = random.nextInt(PARTITIONS);
             long offset = next++ - (random.nextInt(5) == 0 ? 10 : 0);
@@ -133,7 +136,7 @@ class HostedGroupsProperties {
                     assertThat(ownersOf(partition)).contains(member.id);
                 }
             } else {
-                // Not awaited: other events may happen before the response.
+                // Do not wait for the response, so that other events can happen first.
                 response.thenAccept(refused -> {
                     if (refused.isEmpty()) {
                         acknowledge(partition, offset);
@@ -172,7 +175,7 @@ class HostedGroupsProperties {
             if (!sent.isEmpty()) {
                 SentHeartbeat late = sent.get(random.nextInt(sent.size()));
                 replayed.add(late.memberId());
-                // A late join creates a member that no client knows; it expires.
+                // A delayed join creates a member without a client, which later expires.
                 SimulatedGroups.send(
                         random.nextBoolean() ? groups.coordinator() : groups.other(),
                         SimulatedGroups.heartbeatRequest(
@@ -213,10 +216,10 @@ class HostedGroupsProperties {
             }
         }
 
-        /** From here on no fault is injected. */
+        /** Runs without faults until the group is stable. */
         void stabilize() {
             groups.settle();
-            // Members that no client knows expire in this time, the others do not.
+            // Run for two session timeouts: members without a client expire, and the others stay.
             for (int i = 0; i < 2 * SimulatedGroups.SESSION_MS / SimulatedGroups.HEARTBEAT_MS; i++) {
                 members.forEach(this::heartbeat);
                 groups.advance(SimulatedGroups.HEARTBEAT_MS);
@@ -229,7 +232,7 @@ class HostedGroupsProperties {
     }
 
     @Property(tries = 150)
-    void whateverHappensNoOffsetGoesBackAndNoPartitionHasTwoOwners(@ForAll long seed) {
+    void offsetsNeverRegressAndNoPartitionHasTwoOwners(@ForAll long seed) {
         Run run = new Run(seed);
 
         for (int i = 0; i < STEPS; i++) {
@@ -249,19 +252,20 @@ class HostedGroupsProperties {
      * revoked the new partitions.
      */
     @Example
-    void aLateHeartbeatMayMakeTwoReadAPartitionOfWhichOneCanCommit() {
-        whateverHappensNoOffsetGoesBackAndNoPartitionHasTwoOwners(1334535504542L);
+    void afterALateHeartbeatOnlyOneOfTwoReadersCanCommit() {
+        offsetsNeverRegressAndNoPartitionHasTwoOwners(1334535504542L);
+    }
+
+    /** Two proposals fail, and the second failure arrives while the coordinator is restarting because of the first. */
+    @Example
+    void aCoordinatorRestartsOnceForAllItsFailedProposals() {
+        offsetsNeverRegressAndNoPartitionHasTwoOwners(15);
     }
 
     /**
-     * Two proposals of a coordinator fail. The failure of the second arrives while it restarts because of the first.
+     * A moving partition is not consumed until its new owner learns that it was revoked, so that member must poll
+     * faster.
      */
-    @Example
-    void aCoordinatorRestartsOnceForAllItsFailedProposals() {
-        whateverHappensNoOffsetGoesBackAndNoPartitionHasTwoOwners(15);
-    }
-
-    /** A partition that moves is read by no member until the new owner learns that it is free. */
     @Example
     void onlyMembersThatWaitForPartitionsGetAShorterHeartbeatInterval() {
         var groups = new SimulatedGroups(2);

@@ -33,8 +33,8 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.timeline.SnapshotRegistry;
 
 /**
- * Damaged records of consumer groups: the log is loaded, or refused with the offset of the invalid record. After
- * loading, all queries work.
+ * Tests that a group log with damaged records either loads and serves all queries, or is rejected with the offset of
+ * the invalid record.
  */
 class HostileGroupRecordsProperties {
     /** The records of two members, their commits and a reset. */

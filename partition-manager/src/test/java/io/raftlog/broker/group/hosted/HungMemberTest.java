@@ -12,7 +12,10 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Members that send heartbeats in time, but whose applications make no progress. Both partitions have an owner. */
+/**
+ * Tests members that keep sending heartbeats while their application makes no progress. Initially, both partitions have
+ * an owner.
+ */
 class HungMemberTest {
     private static final int TIMEOUT_MS = 300_000;
     private static final int HEARTBEATS = TIMEOUT_MS / SimulatedGroups.HEARTBEAT_MS;
@@ -27,7 +30,7 @@ class HungMemberTest {
     }
 
     @Test
-    void itsPartitionsGoToTheOthersOnceItHasMadeNoProgressForItsTimeout() {
+    void aHungMemberLosesItsPartitionsAfterTheProgressTimeout() {
         rounds(3, hung, other);
         assertThat(hung.owned).hasSize(1);
 
@@ -47,7 +50,7 @@ class HungMemberTest {
     }
 
     @Test
-    void itsLaterCommitsAreRefusedAndItMayJoinAgain() {
+    void aRemovedMemberCannotCommitButMayRejoin() {
         rounds(3, hung, other);
         int lost = hung.owned.iterator().next().partition();
         hung.idleMs = TIMEOUT_MS;
@@ -65,7 +68,7 @@ class HungMemberTest {
     }
 
     @Test
-    void aLateCopyOfItsHeartbeatDoesNotRemoveItOnceItHasJoinedAgain() {
+    void aDuplicateHeartbeatDoesNotRemoveARejoinedMember() {
         rounds(3, hung, other);
         hung.idleMs = TIMEOUT_MS;
         GroupHeartbeatRequest.Builder copy = hung.request();

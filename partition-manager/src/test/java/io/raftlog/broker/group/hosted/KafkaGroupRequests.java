@@ -39,12 +39,15 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
-/** For tests that send the requests of Kafka's clients to a coordinator in virtual time. */
+/** Base class for tests that send Kafka group requests to a coordinator in virtual time. */
 abstract class KafkaGroupRequests {
     static final short BY_NAME = 9;
     static final short BY_ID = 10;
 
-    /** From the next version on, a new member first gets an id and then joins again with it. */
+    /**
+     * The last JoinGroup version in which a new member joins in one step. Later versions first return a member id
+     * (KIP-394).
+     */
     private static final short WITHOUT_KNOWN_MEMBER = 3;
 
     SimulatedGroups groups = new SimulatedGroups(1);

@@ -25,7 +25,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
     private static final long PRODUCER = 7;
 
     @Test
-    void anOffsetOfADeletedTopicIsNotThatOfTheNextOneOfItsName() {
+    void aRecreatedTopicDoesNotInheritOffsets() {
         Uuid deleted = id();
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 0)).isEqualTo(Errors.NONE);
         assertThat(commit(BY_ID, "", deleted, 0)).isEqualTo(Errors.NONE);
@@ -40,7 +40,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
     }
 
     @Test
-    void anOffsetWithARetentionOfItsOwnStillBelongsToItsTopicAtTheNextCoordinator() {
+    void anOffsetWithARetentionTimeKeepsItsTopicIdAfterFailover() {
         var offset = new OffsetCommitRequestPartition().setCommittedOffset(500);
         var request = new OffsetCommitRequestData()
                 .setGroupId(SimulatedGroups.GROUP)
@@ -103,10 +103,10 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         assertThat(join("classic", 500)).isEqualTo(Errors.NONE);
     }
 
-    /** The coordinator changes after one of the steps, or after none. */
+    /** The parameter selects the step after which the coordinator fails over, if any. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4})
-    void offsetsOfATransactionCountOnceItIsCommitted(int failover) {
+    void transactionalOffsetsTakeEffectOnCommit(int failover) {
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 0)).isEqualTo(Errors.NONE);
         failOverAfter(1, failover);
         beginTransaction(PRODUCER);
@@ -141,10 +141,12 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         assertThat(committed()).isEqualTo(500);
     }
 
-    /** The coordinator changes before the removal, after it, or not at all. */
+    /**
+     * The parameter selects whether the coordinator fails over before the offset is deleted, afterwards, or not at all.
+     */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void aRemovedOffsetDoesNotComeBackWithATransaction(int failover) {
+    void aDeletedOffsetIsNotRestoredByATransaction(int failover) {
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 0)).isEqualTo(Errors.NONE);
         beginTransaction(PRODUCER);
         assertThat(commitInTransaction(PRODUCER, 700)).isEqualTo(Errors.NONE);
@@ -173,7 +175,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
 
     /** A node may write a marker based on an outdated view of the transactions. */
     @Test
-    void anEndThatArrivesLateDoesNotEndTheNextTransaction() {
+    void aLateMarkerDoesNotEndTheNextTransaction() {
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 0)).isEqualTo(Errors.NONE);
         beginTransaction(PRODUCER);
         end(PRODUCER, true);

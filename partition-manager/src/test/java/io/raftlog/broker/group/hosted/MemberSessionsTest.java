@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** In one group, a member of the SDK has the SDK's session timeout and a Kafka client has Kafka's. */
+/** Tests that SDK members and Kafka clients in the same group each have their own session timeout. */
 class MemberSessionsTest extends KafkaGroupRequests {
     private static final int KAFKA_SESSION_MS = 45_000;
     private static final String SDK = new UUID(7, 1).toString();
@@ -45,7 +45,7 @@ class MemberSessionsTest extends KafkaGroupRequests {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aGroupsOwnTimeoutHoldsForBoth(boolean failover) {
+    void aGroupTimeoutOverrideAppliesToBothKindsOfMember(boolean failover) {
         configure(Map.of("consumer.session.timeout.ms", "50000", "consumer.heartbeat.interval.ms", " 7000"), Set.of());
         assertThat(joinWithSdk().getSessionTimeoutMs()).isEqualTo(50_000);
         assertThat(joinWithKafka().heartbeatIntervalMs()).isEqualTo(7_000);

@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Members that commit their offsets together with output, in virtual time. */
+/** Tests group members that commit their offsets and their output in one transaction, in virtual time. */
 class MemberTransactionsTest {
     private static final long PRODUCER = 7;
 
@@ -32,7 +32,7 @@ class MemberTransactionsTest {
     private final PartitionId output = groups.log.createTopic("output", 1);
 
     @Test
-    void oneRefusedOffsetRefusesAll() {
+    void oneInvalidOffsetFailsTheWholeCommit() {
         heartbeat(member);
         groups.await(groups.commit(member.self(), 1, 500));
         begin();
@@ -56,7 +56,7 @@ class MemberTransactionsTest {
     }
 
     @Test
-    void anOffsetOfADeletedTopicIsNotThatOfTheNextOneOfItsName() {
+    void aRecreatedTopicDoesNotInheritOffsets() {
         heartbeat(member);
         begin();
         assertThat(groups.awaitError(commit(Map.of(0, 500L)))).isEmpty();
@@ -70,7 +70,7 @@ class MemberTransactionsTest {
     }
 
     @Test
-    void aMemberBeginsOnceTheOutputBeforeIsVisible() {
+    void aMemberStartsOnceItsPredecessorsOutputIsVisible() {
         heartbeat(member);
         begin();
         assertThat(groups.awaitError(commit(Map.of(0, 500L)))).isEmpty();
@@ -83,7 +83,10 @@ class MemberTransactionsTest {
         assertThat(groups.awaitError(start)).isEmpty();
     }
 
-    /** A group with many members always has an open transaction, so a member must not wait for later ones. */
+    /**
+     * A busy group always has some open transaction, so a new member must wait only for those that began before its
+     * request.
+     */
     @Test
     void aMemberBeginsWhileALaterTransactionIsOpen() {
         heartbeat(member);

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Offsets are deleted with their topic, whenever that happens. The limit here is one offset. */
+/**
+ * Tests that offsets are deleted with their topic, regardless of when the topic is deleted. The offset limit is one.
+ */
 class OrphanedGroupRecordsTest {
     private static final int ALL = 1_000;
 
@@ -59,7 +61,7 @@ class OrphanedGroupRecordsTest {
     }
 
     @Test
-    void theOffsetOfATopicThatHasTheNameOfADeletedOneStays() {
+    void theOffsetOfARecreatedTopicIsKept() {
         commits(deleted, TOPIC);
         groups.coordinator().ended();
         groups.settle();

@@ -49,8 +49,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The hosted coordinators of two nodes with one log in memory, in virtual time: every step is explicit. Node 0 is the
- * first leader.
+ * Simulates the coordinators of two nodes that share an in-memory group log. Time is virtual, and nothing runs until
+ * the test steps it. Node 0 is the first leader.
  */
 final class SimulatedGroups {
     static final String GROUP = "g";
@@ -98,7 +98,7 @@ final class SimulatedGroups {
         return nodes.get(leader);
     }
 
-    /** The node that is not the leader; it may not know that yet. */
+    /** Returns the coordinator of the node that is not the leader. It may still believe that it is the leader. */
     HostedGroups other() {
         return nodes.get(1 - leader);
     }
@@ -107,7 +107,7 @@ final class SimulatedGroups {
         return new PartitionId(topicId, number);
     }
 
-    /** Runs all waiting tasks; commits nothing. */
+    /** Runs all queued tasks without committing any proposal. */
     void run() {
         boolean more = true;
         while (more) {
@@ -148,7 +148,8 @@ final class SimulatedGroups {
     }
 
     /**
-     * The handler in front of the current coordinator. Its proposals are applied immediately, and it has no timeouts.
+     * Returns a request handler for the current coordinator. Its proposals are applied immediately, and it has no
+     * timeouts.
      */
     GroupHandler handler(LeaderQueries leaders) {
         MetadataGroup direct = new MetadataGroup() {
@@ -186,7 +187,7 @@ final class SimulatedGroups {
                 .commit(new Commit(GROUP, member, List.of(offset(partition, offset)), false, Optional.empty()));
     }
 
-    /** A commit of a caller that is not a member. */
+    /** Commits offsets as a client that is not a group member. */
     CompletableFuture<Map<PartitionId, Refusal>> commit(String groupId, List<Offset> offsets) {
         return coordinator().commit(new Commit(groupId, Optional.empty(), offsets, false, Optional.empty()));
     }
@@ -224,14 +225,14 @@ final class SimulatedGroups {
         return awaitRefusal(response).isPresent() ? Optional.empty() : Optional.of(response.join());
     }
 
-    /** Settles, and returns the result of a request that must have succeeded. */
+    /** Runs all pending work, and returns the result of a request that must have succeeded. */
     <T> T await(CompletableFuture<T> response) {
         settle();
         assertThat(response).isDone();
         return response.join();
     }
 
-    /** Settles, and returns why a request was refused; empty if it succeeded. */
+    /** Runs all pending work, and returns why the request was refused; empty if it succeeded. */
     Optional<Refusal> awaitRefusal(CompletableFuture<?> response) {
         return await(response.handle((result, failure) ->
                 Optional.ofNullable(failure).map(error -> ((RequestException) Futures.cause(error)).refusal())));

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** A member that follows its assignment, and joins again when it is fenced. */
+/** A simulated member that accepts every assignment, and rejoins when it is fenced. */
 final class SimulatedMember {
     private static final Set<ErrorCode> FENCED =
             Set.of(ErrorCode.UNKNOWN_MEMBER, ErrorCode.STALE_MEMBER_EPOCH, ErrorCode.UNKNOWN_GROUP);

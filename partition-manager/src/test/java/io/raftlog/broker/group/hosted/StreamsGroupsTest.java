@@ -25,12 +25,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
 import org.junit.jupiter.api.Test;
 
-/** A streams group as raftlog's own commands see it. */
+/** Tests how raftlog's own admin requests describe a streams group. */
 class StreamsGroupsTest extends KafkaGroupRequests {
     private static final String REPARTITION = "repartition";
 
     @Test
-    void aMemberHasThePartitionsOfItsTasksAlsoAtTheNextCoordinator() {
+    void aMemberOwnsThePartitionsOfItsTasksAcrossAFailover() {
         PartitionId repartition = start();
 
         for (int coordinator = 0; coordinator < 2; coordinator++) {
@@ -48,7 +48,7 @@ class StreamsGroupsTest extends KafkaGroupRequests {
     }
 
     @Test
-    void itsOffsetsAreNotMovedFromOutsideWhileItHasMembers() {
+    void offsetsCannotBeChangedByNonMembersWhileTheGroupHasMembers() {
         start();
 
         var commit = groups.commit(Optional.empty(), 0, 5);
@@ -57,7 +57,7 @@ class StreamsGroupsTest extends KafkaGroupRequests {
     }
 
     @Test
-    void itsHistoryIsKeptAndGoesWithIt() {
+    void rebalanceHistoryIsRecordedAndDeletedWithTheGroup() {
         start();
         heartbeat(new StreamsGroupHeartbeatRequestData().setMemberEpoch(-1));
         assertThat(groups.await(groups.coordinator().history(GROUP)))
@@ -70,7 +70,7 @@ class StreamsGroupsTest extends KafkaGroupRequests {
         assertThat(groups.log.image().records()).isEmpty();
     }
 
-    /** Returns the partition of the internal topic, once the only member has its tasks. */
+    /** Starts a group with one member and waits for its tasks. Returns the partition of the internal topic. */
     private PartitionId start() {
         var atOnce = Map.of("streams.initial.rebalance.delay.ms", "0", "streams.assignment.interval.ms", "0");
         groups.log.apply(Commands.alterGroupConfigs(GROUP, atOnce, Set.of(), 1));

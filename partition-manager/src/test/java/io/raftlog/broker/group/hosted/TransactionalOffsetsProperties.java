@@ -15,12 +15,12 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Offsets of one partition in the transactions of three producers, checked against a list of all offsets that were
- * written.
+ * Checks the transactional offset commits of three producers for one partition against a model that lists all written
+ * offsets.
  */
 class TransactionalOffsetsProperties {
     @Property(tries = 1000, shrinking = ShrinkingMode.OFF)
-    void theLastWrittenOfTheCommittedOffsetsCounts(@ForAll long seed) {
+    void theLastWrittenCommittedOffsetWins(@ForAll long seed) {
         Random random = new Random(seed);
         Run run = new Run();
         for (int step = 0; step < 40; step++) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A server that returns as many bytes as requested, and callers that do not read them. */
+/** Tests the call limits with a server that returns any requested number of bytes, and clients that never read them. */
 class CallLimitsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);

@@ -31,9 +31,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every method of the client services passes the {@link Api}. */
+/** Tests that every gRPC method of the client services goes through {@link Api}. */
 class GrpcEndpointsTest {
-    /** The name in brackets is the field of the request that names the resource. */
+    /**
+     * The expected permissions of each method. The name in parentheses is the request field that identifies the
+     * resource.
+     */
     private static final String PERMISSIONS = """
             Produce: WRITE TopicId
             AppendCopies: WRITE TopicId, ALTER TopicId
@@ -124,7 +127,7 @@ class GrpcEndpointsTest {
         }
     }
 
-    /** The first response, or the status, as text. */
+    /** Calls a method, and returns its first response or its error status as text. */
     @SuppressWarnings("unchecked") // The builder of a message builds the same type.
     private static <Q, R> String call(MemoryGrpcServer server, MethodDescriptor<Q, R> method) {
         var prototype = (Message)
@@ -138,7 +141,10 @@ class GrpcEndpointsTest {
         }
     }
 
-    /** Sets each string to the name of its field, each byte string to an id, and gives each list one entry. */
+    /**
+     * Populates a request: each string is set to its field name, each byte string to an id, and each list gets one
+     * entry.
+     */
     private static Message filled(Message.Builder message, ByteString id) {
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             Object value = switch (field.getJavaType()) {

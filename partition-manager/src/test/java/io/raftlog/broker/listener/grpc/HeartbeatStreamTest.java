@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What one node learns of another over a real stream of heartbeats. */
+/** Tests the information that one node receives from another over a real heartbeat stream. */
 class HeartbeatStreamTest {
     private static final int WATCHER = 2;
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A producer's stream on a real port. */
+/** Tests a produce stream over a real gRPC connection. */
 class ProduceStreamHandlerTest {
     private static final int STREAM_BYTES = 300_000;
 

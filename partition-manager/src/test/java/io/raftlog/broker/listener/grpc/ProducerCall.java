@@ -17,7 +17,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** One producer's stream, as a client sees it. */
+/** The client side of a produce stream. */
 final class ProducerCall implements ClientResponseObserver<ProduceRequest, ProduceResponse> {
     private final BlockingQueue<ProduceResponse> responses = new LinkedBlockingQueue<>();
     final AtomicInteger ended = new AtomicInteger();

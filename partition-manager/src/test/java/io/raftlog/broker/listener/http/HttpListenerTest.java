@@ -80,7 +80,7 @@ class HttpListenerTest {
     }
 
     @Test
-    void manyPagesThatWaitDelayNoOther() throws Exception {
+    void slowPagesDoNotDelayOtherRequests() throws Exception {
         CompletableFuture<HttpPage> never = new CompletableFuture<>();
         listener.serve("/waits", () -> never);
         List<CompletableFuture<HttpResponse<String>>> waiting = new ArrayList<>();
@@ -139,7 +139,7 @@ class HttpListenerTest {
                 .build();
     }
 
-    /** Everything that comes back until the listener closes the connection. */
+    /** Sends a raw request, and returns everything received until the listener closes the connection. */
     private String send(String raw) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", listener.address().port())) {
             socket.setSoTimeout(TIMEOUT_MS);

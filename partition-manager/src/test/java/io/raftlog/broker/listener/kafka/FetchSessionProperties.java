@@ -32,7 +32,10 @@ import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.utils.LogContext;
 
-/** With Kafka's own client code, a fetch session yields the same results as full fetches. */
+/**
+ * Checks, using Kafka's own {@link FetchSessionHandler}, that incremental fetches yield the same results as full
+ * fetches.
+ */
 class FetchSessionProperties {
     private static final int STEPS = 150;
     private static final int MAX_PARTITIONS = 20;
@@ -192,7 +195,7 @@ class FetchSessionProperties {
     }
 
     @Property
-    void aClientWithASessionLearnsTheSameAsOneWithout(@ForAll long seed) {
+    void incrementalFetchesMatchFullFetches(@ForAll long seed) {
         Random random = new Random(seed);
         Map<TopicPartition, State> node = emptyNode();
         List<TopicPartition> all = List.copyOf(node.keySet());
@@ -266,7 +269,7 @@ class FetchSessionProperties {
     }
 
     @Example
-    void aRequestThatIsNotTheNextOfItsSessionIsRefused() {
+    void aRequestWithAWrongSessionEpochIsRefused() {
         FetchRequestData first = new FetchRequestData()
                 .setSessionEpoch(0)
                 .setTopics(List.of(new FetchTopic().setTopic("a").setPartitions(List.of(new FetchPartition()))));

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A connection without a network: what a client sends and gets, as bytes. */
+/** Tests a Kafka connection at the byte level, over an embedded channel. */
 class KafkaConnectionTest {
     private static final int OTHER = 2;
     private static final String STARTING = "starting";
@@ -136,7 +136,7 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void produceRequestsThatComeTogetherAreAppendedTogether() throws NodeStartException {
+    void pipelinedProduceRequestsAreAppendedTogether() throws NodeStartException {
         MemoryNode node = new MemoryNode();
         RegisteredTopic topic = node.topic("t", 2);
         new ProduceRequests(MemoryBackend.of(node, liveness)).serveIn(apis);
@@ -151,7 +151,7 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void aRequestOfAnotherKindWaitsForTheProduceRequestsBeforeItAndThoseAfterItWaitForIt() throws NodeStartException {
+    void otherRequestsAreOrderedWithRespectToProduceRequests() throws NodeStartException {
         Producing producing = producing();
         List<CompletableFuture<MetadataResponseData>> started = new ArrayList<>();
         apis.serve(ApiKeys.METADATA, (context, request) -> {
@@ -278,7 +278,7 @@ class KafkaConnectionTest {
     }
 
     @Test
-    void aBatchThatArrivesSlowlyIsNoRetry() throws NodeStartException {
+    void aSlowlyArrivingBatchIsNotTreatedAsARetry() throws NodeStartException {
         Producing producing = producing();
         EmbeddedChannel client = refusedDuringAnElection(producing);
         ByteBuf request = producing.request();
@@ -322,7 +322,7 @@ class KafkaConnectionTest {
         assertThat(KafkaListener.defaultMaxConnections(1 << 20, 384 << 20)).isEqualTo(24_576);
     }
 
-    /** A topic of two partitions, and the first of them. */
+    /** A topic with two partitions, together with its first partition. */
     private record Producing(RegisteredTopic topic, MemoryPartition partition) {
         ByteBuf request() {
             return produce(topic, 0);

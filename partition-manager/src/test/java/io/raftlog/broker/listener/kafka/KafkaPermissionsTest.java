@@ -40,11 +40,11 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Every API key that the Kafka listener serves passes the {@link Api}. */
+/** Tests that every API key of the Kafka listener goes through {@link Api}. */
 class KafkaPermissionsTest {
     /**
-     * The name in brackets is the field of the request that names the resource. The error is that of a node that is not
-     * ready.
+     * The expected permissions of each API key. The name in parentheses is the request field that identifies the
+     * resource. The error after the semicolon is returned while the node is not ready.
      */
     private static final String PERMISSIONS = """
             Produce: WRITE Topic(name), WRITE TransactionalId(transactionalId); NOT_LEADER_OR_FOLLOWER
@@ -144,7 +144,7 @@ class KafkaPermissionsTest {
         assertThat(table.toString()).isEqualTo(PERMISSIONS);
     }
 
-    /** The requests are empty: naming no resource must not be a way past the authorizer. */
+    /** The requests are empty, to verify that a request without resources cannot bypass the authorizer. */
     @Test
     void aDeniedRequestGetsTheErrorResponseAndIsCounted() throws NodeStartException {
         Refusal denied = Refusal.of(ErrorCode.LIMIT_EXCEEDED, "denied");
@@ -221,7 +221,9 @@ class KafkaPermissionsTest {
                 new AppendOrder());
     }
 
-    /** Sets each string to the name of its field, and gives each list of strings or messages one entry. */
+    /**
+     * Populates a request: each string is set to its field name, and each list of strings or messages gets one entry.
+     */
     @SuppressWarnings("unchecked") // The entry has the element type of the collection.
     private static void fill(Object message) throws ReflectiveOperationException {
         for (Field field : message.getClass().getDeclaredFields()) {

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** How responses to Kafka's clients wait for leaders. */
+/** Tests how requests of Kafka clients wait for partition leaders. */
 class LeaderWaitTest {
     private static final Duration TIMEOUT = Duration.ofMillis(100);
     private static final int OTHER = 2;
@@ -29,7 +29,7 @@ class LeaderWaitTest {
 
     /** A client requests metadata as soon as its connection breaks, before this node suspects the leader. */
     @Test
-    void aLeaderWhoseProcessHasJustEndedIsNoLeader() throws NodeStartException {
+    void aLeaderThatHasJustDiedIsNotReturned() throws NodeStartException {
         partition.leaderId = OTHER;
         try (Liveness liveness = MemoryBackend.livenessOf(OTHER, new MemoryBackend.NoLinks() {
             @Override
@@ -51,7 +51,9 @@ class LeaderWaitTest {
         }
     }
 
-    /** If later requests waited too, each would delay the other responses on its connection. */
+    /**
+     * Otherwise every request for a leaderless partition would wait, and delay the other responses on its connection.
+     */
     @Test
     void afterATimeoutLaterRequestsDoNotWaitUntilThereWasALeader() throws NodeStartException {
         partition.leaderId = NO_LEADER;

@@ -21,7 +21,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.junit.jupiter.api.Test;
 
-/** Kafka's own consumer on a node that leads as many partitions as a node may. */
+/** Tests Kafka's consumer against a node that leads a large number of partitions. */
 class ManyPartitionsTest {
     private static final int PARTITIONS = 1_000;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -19,7 +19,7 @@ class RequestFramesTest {
 
     /** Many clients send requests that exceed the total capacity, and responses are slow. */
     @Test
-    void everyRequestArrivesWholeAndNeverMoreThanOneIsBeyondTheCapacity() {
+    void requestsArriveIntactAndAtMostOneExceedsTheCapacity() {
         int capacity = 40_000;
         int largest = 50_000;
         for (int seed = 0; seed < 50; seed++) {
