@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public final class Api {
-    /** The {@code code} label of a request that succeeded. */
+    /** The value of the {@code code} metric label for a successful request. */
     public static final String OK = "ok";
 
     private final Authorizer authorizer;
@@ -29,9 +29,9 @@ public final class Api {
     }
 
     /**
-     * Starts a request on the calling thread, so the requests of a connection keep their order. Never throws.
+     * Starts a request on the calling thread, which preserves the order of a connection's requests. Never throws.
      *
-     * @return the handler's own future, so cancelling it cancels a long poll
+     * @return the handler's future itself, so that cancelling it cancels a long poll
      */
     public <Q, R> CompletableFuture<R> call(Endpoint<Q, R> endpoint, Caller caller, Q request) {
         CompletableFuture<R> response = start(endpoint, caller, request);
@@ -57,8 +57,8 @@ public final class Api {
     }
 
     /**
-     * Checks a side effect of a request, such as creating a missing topic. The caller needs the permission, and the
-     * node must be ready. Returns the refusal, or empty if the side effect may run.
+     * Authorizes a side effect of a request, such as creating a missing topic. Returns a refusal if the caller lacks
+     * the permission or the node is not ready.
      */
     public Optional<Refusal> admit(Caller caller, Permission permission) {
         return admit(caller, List.of(permission), true);
@@ -80,7 +80,7 @@ public final class Api {
         meter.recordResponse(endpoint, code);
     }
 
-    /** The {@code code} label of a failure. */
+    /** Returns the value of the {@code code} metric label for a failure. */
     public static String label(Throwable failure) {
         return RequestException.find(failure)
                 .map(RequestException::code)

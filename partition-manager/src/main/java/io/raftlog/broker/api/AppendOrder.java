@@ -14,19 +14,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Keeps the batches of one connection in order when one of them fails with a retriable error, such as during an
- * election. Its producer has already sent later batches. So the partition is fenced for this connection, and those
- * batches fail too, even if the cause is gone.
+ * Preserves the order of a connection's batches when one of them fails with a retriable error, for example during an
+ * election. The producer may already have sent later batches, which must not overtake the retry. The partition is
+ * therefore fenced for this connection: later batches fail too, even if the cause is gone.
  *
- * <p>Without sequence numbers a retry looks like any other batch. But producers back off before they retry, so a fence
- * is lifted once the errors are sent and no batch for the partition has followed for 50 ms.
+ * <p>Without sequence numbers, a retry is indistinguishable from a new batch. However, producers back off before they
+ * retry, so the fence is lifted once the errors have been sent and no batch for the partition has arrived for 50 ms.
  *
  * <p>Thread-safe. Time advances only by {@link #tick}, so that a pause of this process is not mistaken for a backoff.
  */
 public final class AppendOrder {
     public static final Duration TICK = Duration.ofMillis(10);
 
-    /** Half of the default {@code retry.backoff.ms} of Kafka's clients. */
+    /**
+     * The number of idle ticks after which a fence is lifted: half the default {@code retry.backoff.ms} of Kafka's
+     * clients.
+     */
     private static final int QUIET_TICKS = 5;
 
     /**
@@ -51,8 +54,8 @@ public final class AppendOrder {
     private final Map<PartitionId, Integer> inFlight = new HashMap<>();
 
     /**
-     * Keeps a fence in place until these batches complete. They may reach {@link #append} long after they were read,
-     * because they wait for validation.
+     * Counts batches as in flight, which keeps the partition's fence in place until they complete. Batches that wait
+     * for validation may reach {@link #append} long after they were read.
      */
     <T> List<CompletableFuture<T>> track(PartitionId partition, List<CompletableFuture<T>> results) {
         for (CompletableFuture<T> batch : results) {
@@ -98,7 +101,10 @@ public final class AppendOrder {
         }
     }
 
-    /** The outcome of the earlier batch may be unknown, but the later ones were certainly not appended. */
+    /**
+     * Returns the error for batches that hit a fence. It must not imply an unknown outcome, because these batches were
+     * definitely not appended.
+     */
     private static Refusal refusalAfter(Refusal earlier) {
         return new Refusal(
                 earlier.code() == ErrorCode.LEADERSHIP_LOST ? ErrorCode.NOT_LEADER : earlier.code(),
@@ -115,7 +121,7 @@ public final class AppendOrder {
     }
 
     /**
-     * To be called every {@link #TICK} while there are fences.
+     * Advances time and lifts expired fences. Must be called every {@link #TICK} while there are fences.
      *
      * @param quiet whether the connection is being read and no request is arriving
      */

@@ -25,7 +25,10 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 public final class BatchValidation {
-    /** The next stage. It takes batches with their validation results, and returns a future for each. */
+    /**
+     * The stage after validation. It receives batches with their validation results, and returns a future for each
+     * batch.
+     */
     interface Next<T> extends BiFunction<List<ByteBuffer>, List<Result>, List<CompletableFuture<T>>> {}
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
@@ -36,21 +39,21 @@ public final class BatchValidation {
     private final Map<PartitionId, CompletableFuture<?>> tails = new ConcurrentHashMap<>();
 
     private long growthBytes;
-    /** Incomplete while {@link #growthBytes} is above its limit. */
+    /** Completes when {@link #growthBytes} is within its limit again. */
     private CompletableFuture<Void> capacity = DONE;
 
     /**
      * @param executor decompresses and compresses; each of its threads holds one batch at a time
      * @param maxGrowthBytes the limit on the bytes that recompression adds to in-flight batches; above it, further
-     *     batches wait. The connection's limits count only the received size, and a batch can grow to a thousand times
-     *     that size.
+     *     batches wait. The limit is needed because connections count only the received size, and a batch can expand a
+     *     thousandfold
      */
     public BatchValidation(Executor executor, long maxGrowthBytes) {
         this.executor = executor;
         this.maxGrowthBytes = maxGrowthBytes;
     }
 
-    /** Checks the batches of a producer; returns the futures of {@code next}. */
+    /** Validates a producer's batches and passes them to {@code next}. Returns the futures from {@code next}. */
     <T> List<CompletableFuture<T>> validate(PartitionId id, List<ByteBuffer> batches, BatchRules rules, Next<T> next) {
         Function<ByteBuffer, Result> check = batch -> RecordBatchValidator.validate(batch, rules);
         boolean mayRewrite = rules.compression()
@@ -65,7 +68,10 @@ public final class BatchValidation {
                 .toList();
     }
 
-    /** Checks copies of batches from another log; returns the futures of {@code next}. */
+    /**
+     * Validates batches that are copied from another log and passes them to {@code next}. Returns the futures from
+     * {@code next}.
+     */
     <T> List<CompletableFuture<T>> validateCopies(PartitionId id, List<ByteBuffer> batches, Next<T> next) {
         return validate(id, batches, RecordBatchValidator::validateCopy, next);
     }
@@ -102,7 +108,10 @@ public final class BatchValidation {
                 });
     }
 
-    /** Completes when the batch has been forwarded, with the future of the next stage. */
+    /**
+     * Validates and recompresses one batch. The outer future completes once the batch has been passed to {@code next};
+     * the inner future is the result of {@code next}.
+     */
     private <T> CompletableFuture<CompletableFuture<T>> rewrite(
             ByteBuffer batch, Function<ByteBuffer, Result> check, Next<T> next) {
         CompletableFuture<Void> awaited = capacity();

@@ -16,7 +16,8 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves all {@code bytes} or none. An empty budget grants any amount, so that one large request cannot starve.
+     * Reserves all {@code bytes} or none. If nothing is reserved, any amount is granted, so that a request larger than
+     * the capacity cannot starve.
      */
     public boolean tryAcquire(long bytes) {
         long now = usedBytes.addAndGet(bytes);

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Estimates when a group will have no lag, from the lags that earlier requests have seen.
+ * Estimates how long a consumer group needs to catch up, based on the lag samples of earlier requests.
  *
  * <p>Thread-safe.
  */

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Removes transaction markers and aborted records for raftlog's own consumers. Empty batches replace them, so that
- * offsets stay contiguous.
+ * Filters transaction markers and aborted records out of fetch responses for SDK consumers. They are replaced with
+ * empty batches, so that offsets stay contiguous.
  */
 final class CommittedRecords {
     private CommittedRecords() {}

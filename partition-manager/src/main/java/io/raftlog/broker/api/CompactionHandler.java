@@ -50,7 +50,7 @@ public final class CompactionHandler {
             throw new RequestException(
                     ErrorCode.INVALID_REQUEST,
                     "topic \"" + topic.name() + "\" is not compacted",
-                    "have it compacted by key: raftlog topic alter " + topic.name() + " -c cleanup.policy=compact");
+                    "enable compaction: raftlog topic alter " + topic.name() + " -c cleanup.policy=compact");
         }
         var response = GetCompactionResponse.newBuilder();
         for (int partition = 0; partition < topic.partitions().size(); partition++) {

@@ -32,7 +32,8 @@ final class EndOffsets {
         if (running == null) {
             return query(partition);
         }
-        // The leader may have served the running query before the records up to this offset were written.
+        // The query in flight may have been served before this offset was written. If its result is too low, query
+        // again.
         return running.exceptionally(failure -> -1L)
                 .thenCompose(end -> end >= offset ? CompletableFuture.completedFuture(end) : query(partition));
     }

@@ -18,7 +18,7 @@ public interface Endpoint<Q, R> {
     /** The {@code method} label in the request metrics. */
     String name();
 
-    /** The caller must have all of these. */
+    /** Returns the permissions that the caller needs for this request. */
     List<Permission> permissions(Q request);
 
     /** Whether requests are refused while the node starts or stops. */

@@ -30,12 +30,15 @@ public final class FetchHandler {
     static final Duration MAX_WAIT = Duration.ofSeconds(30);
 
     /**
-     * The most partitions in one fetch. This is the limit of a whole cluster, because a client with stale metadata may
-     * fetch more partitions than this node holds.
+     * The maximum number of partitions in one fetch. It exceeds what one node holds, because a client with stale
+     * metadata may also request partitions of other nodes.
      */
     static final int MAX_TARGETS = 5_000;
 
-    /** The cap on {@code minBytes}. A partition returns only whole batches, so it may never reach its own limit. */
+    /**
+     * The upper limit for {@code minBytes}. It is below the partition limit, which may never be reached exactly because
+     * only whole batches are returned.
+     */
     static final int MAX_MIN_BYTES = FetchRound.MAX_PARTITION_BYTES / 2;
 
     private final Routing routing;
@@ -50,7 +53,7 @@ public final class FetchHandler {
     /**
      * @param memory limits the records that were read and are still being sent
      * @param maxBytes the limit of one response, whatever the request says
-     * @param executor searches and reads the files
+     * @param executor the maximum size of one response, even if the request allows more
      * @param random chooses the partition that is served first
      */
     public FetchHandler(
@@ -72,8 +75,8 @@ public final class FetchHandler {
     }
 
     /**
-     * Finds records and leaves them in their files. Cancel the future when the client disconnects. The receiver must
-     * close the reply.
+     * Locates the requested records without reading them, for a zero-copy send. The caller must cancel the future if
+     * the client disconnects, and must close the reply.
      *
      * <p>The limits are Kafka's (KIP-74): partitions are served in request order, and only the first batch may exceed a
      * limit.
@@ -86,8 +89,8 @@ public final class FetchHandler {
     }
 
     /**
-     * Whether this node's size limit is lower than the request's limits. Such a client does not expect partitions to be
-     * left out, so it may always list them in the same order, which would starve the last ones.
+     * Returns whether this node's response size limit is lower than the limits in the request. The client then does not
+     * expect partitions to be left out and may not rotate them, which would starve the last ones.
      */
     private boolean isLimitedByNode(FetchRequest request) {
         long requested = request.targets().stream()
@@ -96,7 +99,7 @@ public final class FetchHandler {
         return Math.min(request.maxBytes(), requested) > maxBytes;
     }
 
-    /** A random first partition keeps the others from starving when a response has room for only one. */
+    /** Picks the first partition at random, so that none starves when a response has room for only one. */
     private int randomStart(FetchRequest request) {
         return request.targets().isEmpty()
                 ? 0
@@ -118,9 +121,9 @@ public final class FetchHandler {
     }
 
     /**
-     * As {@link #find}, for raftlog's own clients: reads the records into memory, without those of open and aborted
-     * transactions. Any partition may come first, and each returns at least one batch while the reply has room. All
-     * partitions fail with BUSY if the fetch memory is exhausted.
+     * Like {@link #find}, but for SDK clients: reads the records into memory and omits those of open and aborted
+     * transactions. The first partition is chosen at random, and each partition returns at least one batch while the
+     * reply has room. All partitions fail with BUSY if the fetch memory is exhausted.
      */
     public CompletableFuture<FetchReply<ByteBuffer>> read(FetchRequest request) {
         return handle(
@@ -144,7 +147,7 @@ public final class FetchHandler {
                         found.partitions().stream().map(Fetched::partition).toList(),
                         new Refusal(
                                 ErrorCode.BUSY,
-                                "this node is sending as many bytes to consumers as it may hold",
+                                "this node's memory for fetch responses is exhausted",
                                 "try again shortly; the limit is fetch.memory.bytes")));
             }
             try {

@@ -8,12 +8,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The records of one fetch. Close it once they are sent: until then it keeps their files open or counts against the
- * fetch memory.
+ * The result of a fetch. It must be closed after sending, because it keeps files open or holds fetch memory.
  *
  * <p>Thread-safe.
  *
- * @param <B> whole batches, of which the first contains the requested offset; empty if there are no records yet
+ * @param <B> the type that holds a partition's batches; the first batch contains the requested offset
  */
 public final class FetchReply<B> implements AutoCloseable {
     /**

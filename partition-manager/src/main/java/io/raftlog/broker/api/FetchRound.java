@@ -27,8 +27,9 @@ final class FetchRound {
     private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
 
     /**
-     * The limit for one partition, unless its first batch is larger. The batches may be read into one array. G1 treats
-     * an array above half a region (4 MiB on a node) as humongous, and allocating one can start a marking cycle.
+     * The maximum bytes for one partition, unless its first batch is larger. The batches may be read into a single
+     * array, and G1 treats arrays above half a region (regions are 4 MiB on a node) as humongous allocations, which can
+     * trigger a marking cycle.
      */
     static final int MAX_PARTITION_BYTES = (2 << 20) - 64;
 
@@ -76,7 +77,7 @@ final class FetchRound {
         return bytes;
     }
 
-    /** Whether a partition could not be read. Then the consumer gets the error at once, without waiting. */
+    /** Whether any partition has an error, in which case the fetch returns immediately. */
     boolean refused() {
         return refused || request.targets().isEmpty();
     }
@@ -143,8 +144,8 @@ final class FetchRound {
     }
 
     /**
-     * An isolated leader may not know yet that a new leader has more records. OFFSET_OUT_OF_RANGE can make a consumer
-     * reset its position, so it is returned only after a quorum has confirmed the leadership.
+     * Handles a fetch beyond the high watermark. OFFSET_OUT_OF_RANGE can make a consumer reset its position, so it is
+     * returned only after a quorum has confirmed the leadership: a deposed leader may not know about newer records.
      */
     private CompletableFuture<Fetched<StoredBatches>> confirmedBeyond(
             LocalPartition partition, FetchRequest.Target target, FetchResult.Refused error) {
@@ -157,7 +158,8 @@ final class FetchRound {
                         Refusal unconfirmed = Refusal.of(
                                 ErrorCode.READ_UNAVAILABLE,
                                 "offset " + target.offset() + " of " + routing.name(target.partition())
-                                        + " is beyond what this node has, and no majority confirms that it still leads");
+                                        + " is beyond this node's high watermark, and no quorum has confirmed its"
+                                        + " leadership");
                         return refused(target, unconfirmed, error);
                     }
                     return end < target.offset()

@@ -60,8 +60,8 @@ import java.util.function.Supplier;
  */
 public final class GroupHandler {
     /**
-     * The most groups that a query of all groups reads at a time. Such a query shares the coordinator's bounded queue
-     * with heartbeats and commits, and must not fill it.
+     * The maximum concurrency of a query over all groups. Such a query shares the coordinator's bounded queue with
+     * heartbeats and commits, and must not fill it.
      */
     public static final int MAX_GROUPS_IN_FLIGHT = 500;
 
@@ -93,7 +93,7 @@ public final class GroupHandler {
         this.resets = new ResetOffsetsHandler(coordinator, metadata, leaders);
     }
 
-    /** Refuses subscriptions to unknown topics, which Kafka's coordinator would accept. */
+    /** Handles a heartbeat. Unlike Kafka's coordinator, it refuses subscriptions to unknown topics. */
     public CompletableFuture<GroupHeartbeatResponse> heartbeat(Caller caller, GroupHeartbeatRequest request) {
         validate(request);
         List<String> unknownTopics = request.getSubscription().getTopicsList().stream()
@@ -116,7 +116,7 @@ public final class GroupHandler {
         request.getOwned().getPartitionsList().forEach(Protos::partitionId);
         request.getProgressList().forEach(progress -> Protos.partitionId(progress.getPartition()));
         if (request.getGroupId().isEmpty()) {
-            // As in Kafka, such a group can have offsets but no members.
+            // As in Kafka, the group with the empty id can have offsets but no members.
             throw new RequestException(ErrorCode.INVALID_NAME, "the group id is empty", "name the group");
         }
         int epoch = request.getMemberEpoch();
@@ -150,7 +150,7 @@ public final class GroupHandler {
                 "member " + ByteStrings.uuid(request.getMemberId()) + " of group \"" + request.getGroupId()
                         + "\" made no progress for " + request.getIdleMs() + " ms, longer than its progress timeout of "
                         + request.getProgressTimeoutMs() + " ms: its partitions go to the other members",
-                "it joins again with its next poll; if its records take that long, give it a longer progressTimeout");
+                "the member rejoins with its next poll; if processing takes that long, increase its progressTimeout");
     }
 
     public CompletableFuture<AwaitAssignmentChangeResponse> awaitAssignmentChange(AwaitAssignmentChangeRequest request) {

@@ -28,9 +28,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the lag of a group, in records and in time, over all partitions of the topics that it reads. A partition
- * without a committed offset counts from its first record, because a group that starts elsewhere commits that position
- * before it reads. If the lag of one partition is unknown, so is the total.
+ * Computes the lag of a group, in records and in time, over all partitions of the topics that it reads. For a partition
+ * without a committed offset, lag is measured from the log start, because a group that starts elsewhere commits that
+ * position before reading. If the lag of any partition is unknown, the total is unknown.
  *
  * <p>Thread-safe.
  */

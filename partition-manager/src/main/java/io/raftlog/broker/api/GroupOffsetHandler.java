@@ -57,7 +57,7 @@ record GroupOffsetHandler(
         if (request.getOffsetsCount() > MAX_OFFSETS) {
             throw new RequestException(
                     ErrorCode.LIMIT_EXCEEDED,
-                    request.getOffsetsCount() + " offsets in a commit are more than " + MAX_OFFSETS,
+                    request.getOffsetsCount() + " offsets in one commit exceed the limit of " + MAX_OFFSETS,
                     "commit fewer at a time");
         }
         Optional<MemberEpoch> member = member(request.getMemberId(), request.getMemberEpoch());
@@ -96,7 +96,7 @@ record GroupOffsetHandler(
                                     RequestException.unwrap(failure)));
                 })
                 .thenAccept(refused::putAll)
-                // The offsets of a transaction take effect with its commit, which is decided only now.
+                // Now commit the transaction, which makes its offsets take effect.
                 .thenCompose(stored -> transaction
                         .map(producer -> transactions.end(producer, true))
                         .orElse(CompletableFuture.completedFuture(null)))
@@ -125,7 +125,8 @@ record GroupOffsetHandler(
     }
 
     /**
-     * @param restored whether the offset comes from a backup, which may hold anything that a Kafka client can commit
+     * @param restored whether the offset is restored from a backup; it is then validated only as strictly as a Kafka
+     *     client's commit
      */
     private CompletableFuture<Offset> validate(OffsetToCommit requested, boolean restored, MetadataImage image) {
         PartitionId partition = Protos.partitionId(requested.getPartition());
@@ -219,9 +220,9 @@ record GroupOffsetHandler(
     }
 
     /**
-     * The offsets at which a member starts to read. The member may restore its state from the output that was written
-     * for earlier records, so that output must be visible. This method therefore waits for the group's unfinished
-     * transactions. It ignores transactions that begin later, because a busy group always has an open transaction.
+     * Returns the offsets at which a member starts to read, after waiting for the group's unfinished transactions. The
+     * member may restore its state from earlier output, so that output must be visible first. Transactions that begin
+     * later are ignored, because a busy group always has one open.
      */
     private CompletableFuture<GroupOffsets> startOffsets(
             String groupId, Optional<MemberEpoch> member, List<PartitionId> partitions) {
@@ -288,7 +289,7 @@ record GroupOffsetHandler(
                 .build();
     }
 
-    /** Empty for a caller that is not a member. */
+    /** Parses the member id and epoch of a request; empty if the caller is not a group member. */
     private static Optional<MemberEpoch> member(ByteString memberId, int epoch) {
         return memberId.isEmpty()
                 ? Optional.empty()

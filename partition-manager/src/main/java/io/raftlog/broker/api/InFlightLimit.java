@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Limits the in-flight bytes of raftlog's own producers, per node and per partition. These producers back off after
- * BUSY, and their sequence numbers keep later batches from overtaking.
+ * Limits the in-flight bytes of SDK producers, per node and per partition. Rejecting their batches with BUSY is safe,
+ * because they back off and their sequence numbers preserve the order.
  *
  * <p>Thread-safe.
  */
@@ -24,7 +24,7 @@ final class InFlightLimit {
         node = new ByteBudget(maxNodeBytes);
     }
 
-    /** Reserves {@code bytes}, or returns why it cannot. An empty budget grants any amount. */
+    /** Reserves {@code bytes}, or returns a BUSY refusal. If nothing is reserved, any amount is granted. */
     synchronized Optional<Refusal> tryAcquire(PartitionId partition, long bytes) {
         long pending = partitions.getOrDefault(partition, 0L);
         if (pending > 0 && pending + bytes > MAX_PARTITION_BYTES) {
@@ -35,7 +35,7 @@ final class InFlightLimit {
         if (!node.tryAcquire(bytes)) {
             return Optional.of(new Refusal(
                     ErrorCode.BUSY,
-                    "this node holds as many unanswered bytes of producers as it may",
+                    "this node has reached its limit of in-flight produce bytes",
                     "try again shortly; the limit is max.in.flight.bytes"));
         }
         partitions.put(partition, pending + bytes);

@@ -53,12 +53,12 @@ public final class LeaderHandler {
     private final Executor executor;
 
     /**
-     * The wait that all requests for a topic share. A wait that timed out stays here until the topic has leaders, so
-     * that later requests do not wait again: they would delay all other responses on their connections.
+     * For each topic, the wait for leaders that all its requests share. A wait that has timed out is kept until the
+     * topic has leaders, so that later requests return immediately instead of delaying their connections.
      */
     private final Map<UUID, CompletableFuture<Void>> waits = new ConcurrentHashMap<>();
 
-    /** @param executor continues the requests that have waited */
+    /** @param executor resumes requests after their wait */
     public LeaderHandler(
             int nodeId,
             MetadataAccess metadata,
@@ -143,7 +143,7 @@ public final class LeaderHandler {
     }
 
     /**
-     * Waits until new partitions have the leaders that they will keep, the topic is deleted, or the timeout expires.
+     * Waits until new partitions have their final leaders, the topic is deleted, or the timeout expires.
      *
      * <p>Kafka assigns the preferred leaders when it creates partitions, and its clients rely on that. They cache a
      * response without a leader for minutes, and with {@code acks=0} they do not notice that a leader has moved.
@@ -162,8 +162,8 @@ public final class LeaderHandler {
     }
 
     /**
-     * Whether to stop waiting for a partition: its preferred leader leads, or another node leads and the preferred one
-     * cannot, or too few replicas are alive for a quorum.
+     * Returns whether there is no point in waiting longer: the preferred leader leads, another node leads because the
+     * preferred leader is not eligible, or too few replicas are alive for a quorum.
      */
     private boolean isSettled(RegisteredTopic topic, int partition) {
         List<Integer> replicas = topic.partitions().get(partition).replicas();
@@ -176,10 +176,10 @@ public final class LeaderHandler {
     /**
      * Waits until every partition of these topics has a leader whose node responds, or the timeout expires.
      *
-     * <p>A client may notice before this node that a leader's process has ended. If Kafka's Java client then gets the
-     * old leader again, it backs off for up to a second.
+     * <p>A client may notice that a leader has died before this node does. If Kafka's Java client is then given the
+     * dead leader again, it backs off for up to a second.
      *
-     * @param timeout applies only to topics for which no other request waits yet
+     * @param timeout ignored for a topic on which another request is already waiting
      */
     public CompletableFuture<Void> awaitLiveLeaders(Collection<RegisteredTopic> topics, Duration timeout) {
         CompletableFuture<Void> all = CompletableFuture.allOf(topics.stream()

@@ -65,7 +65,7 @@ public final class ListOffsetsHandler {
         });
     }
 
-    /** Where a leader epoch ends; empty if the epoch is negative or later than the leader's. */
+    /** Returns the end offset of a leader epoch; empty if the epoch is negative or newer than the leader's. */
     public CompletableFuture<Optional<EpochEnd>> endOf(PartitionId id, int epoch) {
         return asLeader(
                 id,
@@ -101,8 +101,8 @@ public final class ListOffsetsHandler {
     }
 
     /**
-     * Reads linearizably: after a quorum has confirmed the leadership and every acknowledged entry is applied.
-     * Consumers move their position by the result, so a stale result would make them skip or repeat records.
+     * Performs a linearizable read: waits until a quorum has confirmed the leadership and every acknowledged entry is
+     * applied. Consumers seek to the result, so a stale value would make them skip or repeat records.
      *
      * @param read gets the high watermark, and runs on {@code reader}
      */

@@ -73,7 +73,7 @@ public final class MembershipHandler {
             case REMOVE -> Commands.removeNode(nodeId, false);
             case REMOVE_WITH_REPLICAS -> Commands.removeNode(nodeId, true);
             case CHANGE_UNKNOWN, UNRECOGNIZED ->
-                throw RequestException.invalid("a change of a node that this version does not know");
+                throw RequestException.invalid("this version does not support the requested node change");
         };
         Function<MetadataImage, Command> ifRegistered = image -> {
             if (image.node(nodeId).isEmpty()) {
@@ -106,7 +106,7 @@ public final class MembershipHandler {
             throw new RequestException(
                     ErrorCode.LEVEL_TOO_LOW,
                     "the cluster stays at level " + image.level() + ": nodes " + outdated
-                            + " run a version that can do no more, or are not heard",
+                            + " do not support a higher level, or are unreachable",
                     "upgrade or start them first: raftlog cluster upgrade shows their versions");
         }
         return CompletableFuture.completedFuture(

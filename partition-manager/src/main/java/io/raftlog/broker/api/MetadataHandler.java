@@ -87,7 +87,7 @@ public final class MetadataHandler {
         if (names.size() > MAX_TOPIC_NAMES) {
             throw new RequestException(
                     ErrorCode.LIMIT_EXCEEDED,
-                    names.size() + " names of topics are more than " + MAX_TOPIC_NAMES,
+                    names.size() + " topic names exceed the limit of " + MAX_TOPIC_NAMES,
                     "request all topics instead, by naming none");
         }
         return (request.getUpToDate() ? freshImage() : imageWith(names))
@@ -132,7 +132,7 @@ public final class MetadataHandler {
         return NodeInfo.newBuilder().setNodeId(id).setHost(address.host()).setPort(address.port());
     }
 
-    /** @param image the image that has the topic */
+    /** @param image the metadata image that {@code topic} was taken from */
     TopicInfo describe(MetadataImage image, RegisteredTopic topic) {
         TopicInfo.Builder info = TopicInfo.newBuilder()
                 .setName(topic.name())

@@ -3,7 +3,7 @@ package io.raftlog.broker.api;
 import java.util.List;
 
 /**
- * The Raft group of the metadata, as its leader sees it. Offsets count entries of the Raft log.
+ * The state of the metadata Raft group, as seen by its leader. Offsets are Raft log indexes.
  *
  * <p>Immutable.
  *

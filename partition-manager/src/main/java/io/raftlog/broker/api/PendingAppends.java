@@ -30,8 +30,9 @@ import java.util.stream.IntStream;
 public final class PendingAppends {
 
     /**
-     * After a wait has timed out, batches for that partition fail at once for this long. A producer that gives up then
-     * knows that its records were not written; the outcome of a waiting batch would be unknown.
+     * After a wait for a leader has timed out, batches for that partition fail immediately for this long. A producer
+     * that gives up in this period knows that its records were not written, which it could not know for a waiting
+     * batch.
      */
     private static final Duration FAIL_FAST_PERIOD = Duration.ofSeconds(30);
 
@@ -52,8 +53,8 @@ public final class PendingAppends {
             new ConcurrentHashMap<>();
 
     /**
-     * @param inFlight the budget for unacknowledged bytes; once half of it is used, no batch waits for a leader, so
-     *     that partitions with a leader keep their share
+     * @param inFlight the budget for unacknowledged bytes; once half of it is used, batches no longer wait for a
+     *     leader, so that the rest remains available to partitions that have one
      * @param timeout how long a partition's first batches wait for a leader; batches queued behind them stop waiting at
      *     the same time
      * @param executor appends the batches that have waited
@@ -74,9 +75,9 @@ public final class PendingAppends {
     }
 
     /**
-     * As {@link LocalPartition#append}. While batches of a partition wait, later ones queue behind them: a batch that
-     * overtook an earlier batch of the same producer would be refused as out of sequence, and Kafka's client then
-     * aborts the transaction.
+     * Like {@link LocalPartition#append}, but waits for a leader if there is none. Later batches queue behind waiting
+     * ones: a batch that overtook an earlier one would be refused as out of sequence, which makes Kafka's client abort
+     * its transaction.
      *
      * <p>Batches without sequence numbers do not wait. If their producer lost the connection meanwhile and sent them
      * again, they would be appended twice.

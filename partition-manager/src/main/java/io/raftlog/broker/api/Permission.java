@@ -12,12 +12,12 @@ import java.util.function.Function;
  */
 public record Permission(Operation operation, Resource resource) {
     /**
-     * A resource name that requires the permission on at least one resource of the type. It is used for requests that
-     * list resources or name none.
+     * A wildcard resource name, which requires the permission on at least one resource of the type. It is used for
+     * requests that list resources or do not name any.
      */
     public static final String ANY = "*";
 
-    /** Each operation creates its permissions: {@code READ.group("billing")}. */
+    /** An ACL operation, with factory methods for its permissions, such as {@code READ.group("billing")}. */
     public enum Operation {
         READ,
         WRITE,

@@ -56,8 +56,8 @@ public final class ProduceHandler {
     /**
      * A validated batch, or the reason for its refusal.
      *
-     * @param badTimestamp the refusal, if it is for a timestamp. That check depends on the clock, so the batch may be a
-     *     retry of a batch that was already appended
+     * @param badTimestamp the refusal, if its cause is a timestamp. The timestamp check depends on the current time, so
+     *     it can reject the retry of a batch that was already appended
      */
     private record Admission(ByteBuffer batch, Optional<Refusal> refusal, Optional<Refusal> badTimestamp) {
         int bytes() {
@@ -124,10 +124,10 @@ public final class ProduceHandler {
     }
 
     /**
-     * As {@link #append(PartitionId, List)}, for producers that may have no sequence numbers. No batch fails with BUSY:
-     * the caller applies back-pressure by not reading from the connection.
+     * Like {@link #append(PartitionId, List)}, but for producers that may not use sequence numbers. No batch fails with
+     * BUSY; instead, the caller applies back-pressure by not reading from the connection.
      *
-     * @param order belongs to the connection from which the batches come
+     * @param order the ordering state of the producer's connection
      */
     public List<CompletableFuture<Appended>> append(PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
         AppendOrder fences = fencesFor(batches, order);
@@ -147,7 +147,7 @@ public final class ProduceHandler {
     }
 
     /**
-     * Lets a producer that the partition refused as unknown resume with its earliest refused batch, whatever that
+     * Allows a producer that was refused as unknown to resume with its earliest refused batch, regardless of that
      * batch's sequence number.
      */
     public void allowResumption(PartitionId id, long producerId) {
@@ -155,8 +155,8 @@ public final class ProduceHandler {
     }
 
     /**
-     * Appends copies of batches from another log, with their timestamps and offset gaps. All must be of one producer.
-     * A retry appends no batch twice.
+     * Appends batches that are copied from another log, preserving their timestamps and offset gaps. All batches must
+     * have the same producer id. The operation is idempotent.
      *
      * @return the offset after the last batch, or the first failure; batches before the failed one may be appended
      */
@@ -206,8 +206,8 @@ public final class ProduceHandler {
     }
 
     /**
-     * Bypasses the connection's fences if all batches have sequence numbers. These already keep the batches in order,
-     * and a fence would only delay the retries.
+     * Returns the connection's {@link AppendOrder}, or an empty one if all batches have sequence numbers. Sequence
+     * numbers already preserve the order, so a fence would only delay retries.
      */
     private static AppendOrder fencesFor(List<ByteBuffer> batches, AppendOrder order) {
         return batches.stream().allMatch(batch -> matches(batch, header -> header.producerId() >= 0))
@@ -269,7 +269,7 @@ public final class ProduceHandler {
         if (partition == null) {
             return failAll(id, batches, order, routing.noReplica(id).thenCompose(RequestException::toFuture));
         }
-        // A follower refuses with NOT_LEADER instead, because the leader's disk may have space.
+        // Only the leader reports a full disk. A follower returns NOT_LEADER, because the leader's disk may have space.
         Optional<Refusal> noSpace = diskFull.get()
                 .filter(refusal -> partition
                         .status()
@@ -295,7 +295,7 @@ public final class ProduceHandler {
                 : order.track(id, validation.validate(id, batches, rules, next));
     }
 
-    /** Counts an admitted batch as in flight. */
+    /** Decides whether a validated batch is admitted, and if so counts it as in flight. */
     private Admission admit(ByteBuffer sent, Result result, Optional<Refusal> noSpace, boolean logAppendTime) {
         Optional<Refusal> badTimestamp = result.refusal().filter(why -> why.code() == ErrorCode.INVALID_TIMESTAMP);
         Optional<Refusal> refusal = result.refusal().or(() -> noSpace);

@@ -78,7 +78,7 @@ public final class ReplicaHandler {
         return routing.find(id).map(LocalPartition::leadingEpoch).orElse(0);
     }
 
-    /** The leader epoch of the record at an offset; {@code leaderEpoch} at the end of the log. */
+    /** Returns the leader epoch of the record at an offset, or {@code leaderEpoch} if the offset is the log end. */
     public int epochAt(PartitionId id, long offset, int leaderEpoch) {
         return routing.find(id)
                 .map(partition -> partition.epochAt(offset, leaderEpoch))

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Finds the local replica for a request, or explains why the request cannot be served here and where it can.
+ * Finds the local replica for a request, or creates the error that redirects the client to another node.
  *
  * <p>Thread-safe.
  */
@@ -61,7 +61,7 @@ public final class Routing {
         return (AppendResult.Appended) result;
     }
 
-    /** Adds the leader to a refusal if the client should retry there. */
+    /** Converts a refusal to an exception, and adds a redirect to the leader if the client should retry there. */
     RequestException failure(PartitionId id, Refusal refusal) {
         boolean moved = refusal.code() == ErrorCode.NOT_LEADER || refusal.code() == ErrorCode.LEADERSHIP_LOST;
         return new RequestException(refusal, moved ? redirect(id) : Optional.empty());
@@ -77,8 +77,8 @@ public final class Routing {
     }
 
     /**
-     * Why this node has no replica of a partition. The partition is reported as unknown only if a fresh image lacks it,
-     * because the client may have its metadata from a node that is ahead.
+     * Returns the error for a partition that has no replica on this node. The partition is reported as unknown only if
+     * a fresh image lacks it too, because the client may have newer metadata from another node.
      */
     CompletableFuture<RequestException> noReplica(PartitionId id) {
         MetadataImage image = image();

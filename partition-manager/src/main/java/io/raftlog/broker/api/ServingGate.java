@@ -8,7 +8,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Whether this node accepts requests: from when its metadata has caught up until it begins to stop.
+ * Controls whether this node accepts requests. The gate opens once the node's metadata has caught up, and closes when
+ * the node begins to stop.
  *
  * <p>Thread-safe.
  */
@@ -26,7 +27,7 @@ public final class ServingGate {
         this(List::of);
     }
 
-    /** @param notices the node's status notices; while it starts, they say what it waits for */
+    /** @param notices the node's status notices, which explain in the refusal why the node is still starting */
     public ServingGate(Supplier<List<StatusNotice>> notices) {
         this.notices = notices;
     }

@@ -95,7 +95,10 @@ public final class TopicHandler {
         return metadata.topic(name).thenCompose(topic -> delete(topic, dryRun));
     }
 
-    /** As {@link #delete(String, boolean)}, but never deletes a newer topic of the same name. */
+    /**
+     * Deletes a topic by id. Unlike {@link #delete(String, boolean)}, it cannot delete a recreated topic with the same
+     * name.
+     */
     public CompletableFuture<RegisteredTopic> delete(UUID id) {
         return metadata.topic(id).thenCompose(topic -> delete(topic, false));
     }

@@ -53,8 +53,8 @@ public final class TransactionHandler {
     }
 
     /**
-     * Begins a transaction. A request without partitions only aborts the member's previous transaction; the new one
-     * cannot be committed.
+     * Begins a transaction. A request without partitions only aborts the member's previous transaction, and does not
+     * open a new one.
      */
     public CompletableFuture<BeginTransactionResponse> begin(BeginTransactionRequest request) {
         String id = transactionalId(request);
@@ -131,12 +131,12 @@ public final class TransactionHandler {
         return coordinator.replica();
     }
 
-    /** InitProducerId; see {@link TransactionCoordinator#init}. */
+    /** Handles InitProducerId; see {@link TransactionCoordinator#init}. */
     public CompletableFuture<TransactionalProducer> initProducer(TransactionalProducer current, int timeoutMs) {
         return coordinator.init(current, timeoutMs, coordinatorEpoch);
     }
 
-    /** AddPartitionsToTxn and AddOffsetsToTxn. */
+    /** Handles AddPartitionsToTxn and AddOffsetsToTxn. */
     public CompletableFuture<Void> add(TransactionalProducer producer, Set<PartitionId> partitions, boolean offsets) {
         return coordinator.add(producer, partitions, offsets, requireCoordinator(producer));
     }
@@ -155,18 +155,20 @@ public final class TransactionHandler {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** EndTxn in version 1 of the transaction protocol. */
+    /** Handles EndTxn in version 1 of the transaction protocol. */
     public CompletableFuture<Void> end(TransactionalProducer producer, boolean commit) {
         return coordinator.decide(producer, commit, requireCoordinator(producer));
     }
 
-    /** EndTxn in version 2 of the transaction protocol, which any node serves. Returns the producer's next identity. */
+    /**
+     * Handles EndTxn in version 2 of the transaction protocol, on any node. Returns the producer's next id and epoch.
+     */
     public CompletableFuture<TransactionalProducer> endAndBumpEpoch(TransactionalProducer producer, boolean commit) {
         requireId(producer);
         return coordinator.endAndBumpEpoch(producer, commit);
     }
 
-    /** WriteTxnMarkers for an abort. Unlike Kafka, this aborts the transaction in all its partitions. */
+    /** Handles WriteTxnMarkers for an abort. Unlike in Kafka, the transaction is aborted in all its partitions. */
     public CompletableFuture<Void> abort(long producerId, short epoch, PartitionId partition) {
         return coordinator.abort(producerId, epoch, partition);
     }

@@ -8,8 +8,9 @@ import io.raftlog.record.RecordBatch;
 import java.util.Set;
 
 /**
- * Connects the transactional batches of Kafka's producers with their transactions. Such a batch waits in the {@link
- * TransactionGate}, so {@link #enlist} and {@link #verify} must be called after {@link ProduceHandler#append}.
+ * Associates the transactional batches of Kafka producers with their transactions. {@link #enlist} and {@link #verify}
+ * act on batches that are waiting in the {@link TransactionGate}, so they must be called after
+ * {@link ProduceHandler#append}.
  *
  * <p>Thread-safe.
  */

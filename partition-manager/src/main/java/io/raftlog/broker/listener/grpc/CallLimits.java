@@ -21,10 +21,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cancels calls that would last for ever or fill the memory, such as those of callers that send a request byte by byte
- * or do not read the response. A unary call must end within a time limit, including the time the caller takes to read.
- * The bytes that are buffered for callers, as partial requests and unsent responses, are limited per connection and in
- * total; the call that exceeds a limit is cancelled.
+ * Limits the duration and memory of gRPC calls, to protect against callers that send slowly or never read the response.
+ * A unary call must finish within a time limit, including the time that the caller takes to read. Buffered bytes
+ * (partial requests and unsent responses) are limited per connection and in total. A call that exceeds a limit is
+ * cancelled.
  *
  * <p>Fetch responses are limited by {@code fetch.memory.bytes} instead. Streams send only while their caller reads.
  *
@@ -34,7 +34,7 @@ final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseab
     private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
     private static final long MAX_CONNECTION_BYTES = 64 << 20;
     private static final long MIN_TOTAL_LIMIT_BYTES = 128 << 20;
-    /** Connections that buffer no more than this are not cancelled when the total limit is exceeded. */
+    /** A connection that buffers at most this many bytes is exempt from the total limit. */
     private static final long FAIR_SHARE_BYTES = 1 << 20;
 
     private final Duration timeout;
@@ -63,11 +63,11 @@ final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseab
         this.timeout = timeout;
         this.maxConnectionBytes = maxConnectionBytes;
         this.maxTotalBytes = maxTotalBytes;
-        // Nearly every call ends long before its time limit.
+        // Nearly every timeout is cancelled, and must not stay in the queue until it is due.
         scheduler.setRemoveOnCancelPolicy(true);
     }
 
-    /** Partial requests and unsent responses, in bytes. */
+    /** Returns the total size of all partial requests and unsent responses, in bytes. */
     long buffered() {
         return totalBuffered.get();
     }
@@ -82,7 +82,7 @@ final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseab
         scheduler.shutdownNow();
     }
 
-    /** Guarded by its own lock. */
+    /** Tracks one call. Its fields are guarded by its own lock. */
     private final class Call extends ServerStreamTracer {
         private Context.@Nullable CancellableContext context;
         private @Nullable SocketAddress caller;
@@ -120,7 +120,7 @@ final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseab
             if (method.getType() == MethodDescriptor.MethodType.UNARY) {
                 countsResponses = !method.getFullMethodName()
                         .equals(BrokerGrpc.getFetchMethod().getFullMethodName());
-                timeoutTask = scheduleTimeout(() -> cancel("not over after " + timeout.toSeconds() + " s"));
+                timeoutTask = scheduleTimeout(() -> cancel("timed out after " + timeout.toSeconds() + " s"));
             }
         }
 

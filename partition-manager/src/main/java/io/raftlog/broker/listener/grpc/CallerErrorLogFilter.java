@@ -22,7 +22,7 @@ final class CallerErrorLogFilter {
 
     private CallerErrorLogFilter() {}
 
-    /** Applies to the whole process, from now on. */
+    /** Raises the log levels for the whole process. */
     static void install() {
         LOGGERS.forEach(logger -> logger.setLevel(Level.SEVERE));
     }

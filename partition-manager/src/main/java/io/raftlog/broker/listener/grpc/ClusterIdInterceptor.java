@@ -7,7 +7,10 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.raftlog.protocol.v1.CallHeaders;
 
-/** Refuses calls for another cluster. This node may have taken over the address of a node of that cluster. */
+/**
+ * Refuses calls that are meant for another cluster. Such calls arrive if this node has taken over the address of one of
+ * that cluster's nodes.
+ */
 record ClusterIdInterceptor(String clusterId) implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Binds gRPC methods to handlers. Every bound method passes through the {@link Api}.
  *
- * <p>Filled before the server starts, and immutable from then on.
+ * <p>Methods are bound before the server starts; the object is immutable from then on.
  */
 final class GrpcEndpoints {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcEndpoints.class);
@@ -154,7 +154,7 @@ final class GrpcEndpoints {
                 (R) prototype.toBuilder().setField(field, error).build();
     }
 
-    /** The error to send for a failure. Unexpected exceptions are logged here, and nowhere else. */
+    /** Converts a failure to the error for the response. This is the only place that logs unexpected exceptions. */
     static Error error(String method, Throwable failure) {
         return RequestException.find(failure).map(Protos::error).orElseGet(() -> {
             Throwable cause = Futures.cause(failure);

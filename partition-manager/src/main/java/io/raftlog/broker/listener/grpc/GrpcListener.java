@@ -31,23 +31,29 @@ import java.util.stream.Stream;
  * <p>Thread-safe.
  */
 public final class GrpcListener implements AutoCloseable {
-    /** Well above the largest batch, so that an oversized batch gets a precise error and does not break the stream. */
+    /**
+     * The request size limit. It is well above the largest batch, so that an oversized batch gets a precise error
+     * instead of breaking the stream.
+     */
     private static final int MAX_REQUEST_BYTES = RecordBatch.MAX_BYTES + (4 << 20);
 
-    /** raftlog's clients send a few hundred bytes of headers. */
+    /** The header size limit. SDK clients send only a few hundred bytes of headers. */
     private static final int MAX_METADATA_BYTES = 8 * 1024;
 
     private static final int MAX_CONNECTIONS = 2_000;
     private static final int MAX_CONNECTIONS_PER_IP = 1_000;
     private static final int MAX_CALLS_PER_CONNECTION = 1024;
     /**
-     * The most calls that a connection may cancel within {@link #RESET_WINDOW_SECONDS}. A consumer cancels a fetch when
-     * it seeks.
+     * The maximum number of calls that a connection may cancel within {@link #RESET_WINDOW_SECONDS}. Some cancellations
+     * are normal, because a consumer cancels its fetch when it seeks.
      */
     private static final int MAX_RESETS = 1_000;
 
     private static final int RESET_WINDOW_SECONDS = 10;
-    /** Applies to connections without a call; a produce stream counts as a call. Clients reconnect on demand. */
+    /**
+     * A connection without any call is closed after this time. An open produce stream counts as a call, and clients
+     * reconnect on demand.
+     */
     private static final Duration MAX_IDLE = Duration.ofMinutes(5);
 
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(30);

@@ -23,7 +23,7 @@ import java.util.List;
 final class MessageGuard {
     private MessageGuard() {}
 
-    /** Takes the place of a message that could not be read. */
+    /** A placeholder for a message that could not be parsed. */
     private record Unreadable(Status status) {}
 
     static ServerServiceDefinition around(ServerServiceDefinition service, Api api) {
@@ -110,7 +110,7 @@ final class MessageGuard {
                         String.valueOf(call.getMethodDescriptor().getBareMethodName()),
                         unreadable.status().getCode().name());
                 call.close(unreadable.status(), new Metadata());
-                // The handler of an earlier message of this call must see the cancellation.
+                // Notify the handler, which may have received earlier messages of this call.
                 guarded.onCancel();
             } else {
                 super.onMessage(message);

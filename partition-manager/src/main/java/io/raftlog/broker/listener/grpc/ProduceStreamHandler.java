@@ -92,7 +92,7 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
         return batch.size() + OVERHEAD_BYTES;
     }
 
-    /** Ends the stream: an invalid request has no batches to which an error could be matched. */
+    /** Fails the whole stream, because an invalid request has no batches to which an error could be attached. */
     private synchronized void refuse(String reason) {
         if (!closed) {
             closed = true;

@@ -1,4 +1,4 @@
-/** The listener for raftlog's own clients. It translates between gRPC and the API, and decides nothing. */
+/** The listener for SDK clients. It only translates between gRPC and the protocol-neutral API. */
 @NullMarked
 package io.raftlog.broker.listener.grpc;
 

@@ -90,25 +90,25 @@ public final class HttpListener implements AutoCloseable {
                 .whenCompleteAsync(
                         (response, failure) -> {
                             if (failure != null) {
-                                LOG.error("cannot answer {}", path, failure);
+                                LOG.error("cannot serve {}", path, failure);
                             }
                             send(
                                     exchange,
                                     response != null ? response : HttpPage.text(500, "failed: see the node's log"));
                         },
-                        executor); // A slow caller must not block the thread that made the page.
+                        executor); // Send on the executor, so that a slow caller cannot block the page's thread.
     }
 
     private CompletableFuture<HttpPage> respond(HttpExchange exchange) {
         if (!Set.of("GET", "HEAD").contains(exchange.getRequestMethod())) {
             exchange.getResponseHeaders().set("Allow", "GET, HEAD");
-            return CompletableFuture.completedFuture(HttpPage.text(405, "only GET is answered here"));
+            return CompletableFuture.completedFuture(HttpPage.text(405, "only GET and HEAD are supported"));
         }
         Supplier<CompletableFuture<HttpPage>> page =
                 pages.get(exchange.getRequestURI().getPath());
         if (page == null) {
             return CompletableFuture.completedFuture(
-                    HttpPage.text(404, "nothing here; there is " + String.join(" ", new TreeSet<>(pages.keySet()))));
+                    HttpPage.text(404, "not found; available paths: " + String.join(" ", new TreeSet<>(pages.keySet()))));
         }
         try {
             return page.get();

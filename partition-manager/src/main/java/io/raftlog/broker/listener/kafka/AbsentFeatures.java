@@ -77,7 +77,7 @@ final class AbsentFeatures {
                         new DescribeClientQuotasResponseData().setEntries(List.of())));
     }
 
-    /** @param requested null or empty for all users */
+    /** @param requested the users to describe; null or empty for all users */
     private static DescribeUserScramCredentialsResponseData credentials(@Nullable List<UserName> requested) {
         List<UserName> users = requested == null ? List.of() : requested;
         Set<String> duplicates = Duplicates.of(users, UserName::name);

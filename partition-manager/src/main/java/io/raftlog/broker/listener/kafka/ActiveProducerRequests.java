@@ -74,7 +74,7 @@ final class ActiveProducerRequests {
         if (transaction != null && transaction.open()) {
             state.setCurrentTxnStartOffset(transaction.firstOffset());
         }
-        // All markers have coordinator epoch 0.
+        // raftlog writes all markers with coordinator epoch 0.
         state.setCoordinatorEpoch(transaction == null || transaction.open() ? -1 : 0);
         List<RecentBatch> newest = producer.newest();
         if (!newest.isEmpty()) {

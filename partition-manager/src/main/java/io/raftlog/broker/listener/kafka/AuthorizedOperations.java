@@ -32,7 +32,7 @@ enum AuthorizedOperations {
         this.bits = all;
     }
 
-    /** The bit field for a response. It has a value only if the request includes authorized operations. */
+    /** Returns the bit field for a response, or Kafka's "omitted" value if the request did not ask for it. */
     int field(boolean requested) {
         return requested ? bits : Integer.MIN_VALUE;
     }

@@ -43,7 +43,7 @@ final class BatchesRegion extends AbstractReferenceCounted implements FileRegion
         return batches.sizeInBytes();
     }
 
-    /** The position in the file is hidden in {@link StoredBatches}. */
+    /** Always 0, because {@link StoredBatches} handles the file position itself. */
     @Override
     public long position() {
         return 0;

@@ -17,8 +17,9 @@ import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The broker configs of this node: its configuration file, and the equivalents under Kafka's names, which consoles and
- * Connect read. All are read-only. The empty name stands for the cluster-wide dynamic configs, of which there are none.
+ * The broker configs of this node: the settings of its configuration file, plus their equivalents under Kafka's names,
+ * which management UIs and Kafka Connect read. All are read-only. The empty resource name denotes the cluster-wide
+ * dynamic configs, of which there are none.
  *
  * <p>Thread-safe.
  */

@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs why client connections are closed, once per host and reason. Such clients reconnect at once and would flood the
- * log.
+ * Logs why a client connection was closed. Each reason is logged once per host, because such clients reconnect
+ * immediately and would flood the log.
  *
  * <p>Thread-safe.
  */

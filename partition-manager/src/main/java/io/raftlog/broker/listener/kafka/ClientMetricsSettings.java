@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.InvalidRequestException;
 
-/** Subscriptions to the metrics of clients (KIP-714): there are none, and none can be made. */
+/**
+ * The config resources for client metrics subscriptions (KIP-714). raftlog does not support them, so the list is always
+ * empty.
+ */
 final class ClientMetricsSettings implements ConfigResources {
     @Override
     public CompletableFuture<List<String>> names() {

@@ -38,6 +38,6 @@ interface ConfigResources {
     /** All settings of a resource, defaults included. */
     CompletableFuture<List<Setting>> describe(String name);
 
-    /** Makes the whole change or none of it. */
+    /** Applies the change atomically. */
     CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly);
 }

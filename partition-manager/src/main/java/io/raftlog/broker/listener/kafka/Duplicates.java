@@ -6,7 +6,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Finds the entries that a request names more than once. Kafka refuses all of them, because their order has no meaning.
+ * Finds the entries that occur more than once in a request. Kafka refuses all occurrences, because their order is
+ * undefined.
  */
 final class Duplicates {
     private Duplicates() {}

@@ -18,8 +18,8 @@ import org.apache.kafka.server.common.StreamsVersion;
 import org.apache.kafka.server.common.TransactionVersion;
 
 /**
- * The feature levels of Kafka (KIP-584) that raftlog's behaviour matches. Clients choose their protocols by them, and
- * consoles read the version of Kafka from {@code metadata.version}. They cannot be changed.
+ * The Kafka feature levels (KIP-584) that raftlog implements. Clients use them to choose their protocols, and
+ * management UIs derive the Kafka version from {@code metadata.version}. The levels cannot be changed.
  *
  * <p>Immutable.
  *
@@ -57,7 +57,7 @@ record Features(int clusterLevel) {
         return response.setFinalizedFeaturesEpoch(clusterLevel);
     }
 
-    /** Succeeds only if the request names the current levels. */
+    /** Handles UpdateFeatures, which succeeds only if the request does not change any level. */
     UpdateFeaturesResponseData update(UpdateFeaturesRequest request) {
         var response = new UpdateFeaturesResponseData().setErrorMessage(null);
         for (FeatureUpdateKey update : request.data().featureUpdates()) {

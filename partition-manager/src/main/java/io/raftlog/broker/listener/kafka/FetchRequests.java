@@ -44,7 +44,7 @@ final class FetchRequests extends KafkaEndpoint {
     /** From this version on, an error includes the current leader and its address (KIP-951). */
     private static final short HAS_CURRENT_LEADER = 16;
 
-    /** The limit for all sessions together. Each partition takes about 200 bytes. */
+    /** The maximum number of partitions in all fetch sessions together. Each takes about 200 bytes. */
     private static final int MAX_SESSION_PARTITIONS = 100_000;
 
     /** A partition of a request, and its part of the response. */
@@ -77,15 +77,15 @@ final class FetchRequests extends KafkaEndpoint {
     }
 
     /**
-     * Returns the error for each partition, because clients refresh their metadata only after a partition error. Such
-     * an error can also name the new leader.
+     * Returns the error per partition instead of at the top level, because only a partition error makes clients refresh
+     * their metadata, and it can name the new leader.
      */
     @Override
     CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
         return fetch((FetchRequest) request.body(), KafkaErrors.of(refusal.code()));
     }
 
-    /** @param refused the error for every valid partition; {@code NONE} to read them */
+    /** @param refused the error to return for every valid partition, or {@code NONE} to read the partitions */
     private CompletableFuture<Reply> fetch(FetchRequest body, Errors refused) {
         FetchRequestData request = body.data();
         short version = body.version();
@@ -139,7 +139,7 @@ final class FetchRequests extends KafkaEndpoint {
     }
 
     private Errors check(PartitionId id, FetchPartition requested, FetchRequestData request) {
-        // In a fetch, any negative epoch means none.
+        // In a fetch, any negative leader epoch means that the client sent no epoch.
         int epoch = Math.max(KafkaBackend.NO_LEADER_EPOCH, requested.currentLeaderEpoch());
         Errors error = backend.checkLeaderEpoch(id, epoch);
         if (error != Errors.NONE || !FetchRequest.isValidBrokerId(FetchRequest.replicaId(request))) {
@@ -276,7 +276,7 @@ final class FetchRequests extends KafkaEndpoint {
         backend.leaders().find(id).ifPresent(leader -> {
             data.setCurrentLeader(
                     new LeaderIdAndEpoch().setLeaderId(leader.nodeId()).setLeaderEpoch(leader.epoch()));
-            // The partitions share the response, and their epochs are validated concurrently.
+            // Synchronize, because the partitions of a response are validated concurrently.
             synchronized (response) {
                 backend.broker(leader.nodeId())
                         .filter(broker -> response.nodeEndpoints().find(broker.nodeId()) == null)

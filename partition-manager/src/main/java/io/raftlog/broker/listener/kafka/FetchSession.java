@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class FetchSession implements FetchSessions.Lookup {
-    /** A partition as the client names it: its topic by id, or in older versions by name. */
+    /** Identifies a partition as the client does: by topic id or, in older versions, by topic name. */
     private record Key(String topic, Uuid topicId, int partition) {}
 
     private record Offsets(long highWatermark, long lastStableOffset, long logStartOffset) {}
@@ -60,7 +60,10 @@ final class FetchSession implements FetchSessions.Lookup {
         return id;
     }
 
-    /** Why a request cannot be the next of this session; {@link Errors#NONE} if it can. */
+    /**
+     * Validates the session epoch and the topic naming of a request. Returns {@link Errors#NONE} if they match the
+     * session.
+     */
     synchronized Errors check(int epoch, boolean requestByTopicId) {
         if (epoch != nextEpoch) {
             return Errors.INVALID_FETCH_SESSION_EPOCH;

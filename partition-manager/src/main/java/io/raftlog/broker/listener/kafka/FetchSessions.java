@@ -19,7 +19,7 @@ final class FetchSessions {
     /** Kafka's {@code min.incremental.fetch.session.eviction.ms}. */
     static final Duration EVICTION_TIME = Duration.ofMinutes(2);
 
-    /** A session, or the error after which the client creates a new one. */
+    /** The result of a session lookup: a session, or an error that makes the client create a new session. */
     sealed interface Lookup permits FetchSession, Refused {}
 
     record Refused(Errors error) implements Lookup {}
@@ -96,12 +96,15 @@ final class FetchSessions {
         partitions -= weight(session);
     }
 
-    /** Counts the session's partitions, but at least 1, because an empty session takes memory too. */
+    /**
+     * Returns the session's weight in the cache: its partition count, but at least 1, because an empty session also
+     * takes memory.
+     */
     private static int weight(FetchSession session) {
         return Math.max(1, session.size());
     }
 
-    /** Evicts idle sessions until there is enough space. Returns whether there is. */
+    /** Evicts idle sessions to make room. Returns whether there is enough room afterwards. */
     private boolean evictFor(int needed) {
         while (partitions + needed > maxPartitions) {
             Optional<Entry> oldest = cache.values().stream()

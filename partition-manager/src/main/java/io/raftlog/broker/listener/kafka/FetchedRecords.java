@@ -11,7 +11,7 @@ record FetchedRecords(StoredBatches batches) implements BaseRecords {
         return batches.sizeInBytes();
     }
 
-    /** Only Kafka's own network layer calls this. */
+    /** Not supported; only Kafka's own network layer calls this method. */
     @Override
     public RecordsSend<? extends BaseRecords> toSend() {
         throw new UnsupportedOperationException();

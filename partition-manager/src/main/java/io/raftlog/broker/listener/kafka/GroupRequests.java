@@ -47,13 +47,13 @@ import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
 import org.apache.kafka.common.requests.SyncGroupRequest;
 
 /**
- * Groups of the classic protocol, consumer groups (KIP-848), streams groups (KIP-1071), and their offsets.
- * {@link KafkaGroups} handles the requests; this class translates between their versions.
+ * Handles the requests for classic groups, consumer groups (KIP-848), streams groups (KIP-1071) and their offsets. This
+ * class translates between request versions, and delegates to {@link KafkaGroups}.
  *
  * <p>Thread-safe.
  */
 final class GroupRequests {
-    /** Before this version a request names one group and gets one coordinator. */
+    /** The first FindCoordinator version that supports several keys in one request. */
     private static final short FIRST_BATCHED_FIND_COORDINATOR = 4;
 
     /**
@@ -62,7 +62,7 @@ final class GroupRequests {
      */
     private static final int CREATE_TOPICS_TIMEOUT_MS = 3_000;
 
-    /** The topic exists after each of these results, though perhaps without leaders yet. */
+    /** The results of a topic creation after which the topic exists, though possibly without leaders yet. */
     private static final Set<Errors> CREATED = Set.of(Errors.NONE, Errors.TOPIC_ALREADY_EXISTS);
 
     private final KafkaBackend backend;
@@ -118,7 +118,7 @@ final class GroupRequests {
                 (context, request) -> groups.delete(context, request.data().groupsNames()));
     }
 
-    /** All groups have one coordinator, on the leader of the metadata group. */
+    /** Handles FindCoordinator. The coordinator of every group and transaction is the leader of the metadata group. */
     private FindCoordinatorResponseData coordinators(FindCoordinatorRequestData request, short version) {
         boolean batched = version >= FIRST_BATCHED_FIND_COORDINATOR;
         List<String> keys = batched ? request.coordinatorKeys() : List.of(request.key());
@@ -146,7 +146,7 @@ final class GroupRequests {
         Optional<Broker> coordinator = backend.broker(backend.metadata().leaderId());
         if (coordinator.isEmpty()) {
             return response.setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())
-                    .setErrorMessage("the metadata group has no leader that is known here");
+                    .setErrorMessage("the leader of the metadata group is unknown");
         }
         return response.setNodeId(coordinator.get().nodeId())
                 .setHost(coordinator.get().address().host())

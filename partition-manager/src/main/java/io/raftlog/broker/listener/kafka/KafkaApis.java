@@ -26,7 +26,7 @@ import org.apache.kafka.common.requests.UpdateFeaturesRequest;
  * Maps API keys to endpoints, and passes every request through the {@link Api}. All versions that Kafka 4.3 serves are
  * served.
  *
- * <p>Filled before the first request, and thread-safe from then on.
+ * <p>Endpoints are registered before the first request; the object is thread-safe from then on.
  */
 final class KafkaApis {
     private final Map<ApiKeys, Supplier<KafkaEndpoint>> endpoints = new EnumMap<>(ApiKeys.class);
@@ -46,7 +46,7 @@ final class KafkaApis {
                         CompletableFuture.completedFuture(new Features(clusterLevel.getAsInt()).update(request)));
     }
 
-    /** @param handler returns the response message of this key */
+    /** @param handler returns the response message for a request with this API key */
     <Q extends AbstractRequest> void serve(
             ApiKeys key, BiFunction<RequestContext, Q, CompletableFuture<? extends ApiMessage>> handler) {
         KafkaEndpoint endpoint = new KafkaEndpoint(key) {
@@ -59,7 +59,9 @@ final class KafkaApis {
         register(key, () -> endpoint);
     }
 
-    /** @param endpoint supplies the endpoint; called once for each run of requests that a connection starts together */
+    /**
+     * @param endpoint supplies the endpoint; called once for each group of requests that a connection starts together
+     */
     void register(ApiKeys key, Supplier<KafkaEndpoint> endpoint) {
         endpoints.put(key, endpoint);
     }
@@ -100,7 +102,10 @@ final class KafkaApis {
         }
     }
 
-    /** An unsupported version gets an error in version 0, with the supported versions (KIP-511). */
+    /**
+     * Handles ApiVersions. A request with an unsupported version gets a version 0 error response that lists the
+     * supported versions (KIP-511).
+     */
     private ApiVersionsResponseData versions(RequestHeader header, ApiVersionsRequest request) {
         var response = new ApiVersionsResponseData();
         if (!header.isApiVersionSupported()) {

@@ -109,8 +109,8 @@ public record KafkaBackend(
     }
 
     /**
-     * Compares a client's leader epoch with this node's (KIP-320). There is no error if the client sends no epoch.
-     * There is also no error if this node does not lead, because the handler then refuses the request.
+     * Validates a client's leader epoch against this node's (KIP-320). The check is skipped if the client sent no
+     * epoch, or if this node is not the leader, which the handler reports itself.
      */
     Errors checkLeaderEpoch(PartitionId id, int currentLeaderEpoch) {
         int leading = currentLeaderEpoch == NO_LEADER_EPOCH ? 0 : replicas().leadingEpoch(id);
@@ -135,7 +135,7 @@ public record KafkaBackend(
                 .toList();
     }
 
-    /** Empty if the node is suspected or does not serve Kafka clients. */
+    /** Returns the broker for a node; empty if the node is suspected or has no Kafka listener. */
     Optional<Broker> broker(int node) {
         return (node == nodeId() ? Optional.of(address.get()) : leaders.kafkaAddress(node))
                 .map(at -> new Broker(node, at));

@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's connection. As Kafka's protocol requires, its requests take effect and get their responses in order. A
- * request starts when all earlier ones have their responses, even if one of them is a long poll. Only produce requests
- * overlap; see {@link KafkaRequest#mayOverlap}.
+ * Handles one client connection. As Kafka's protocol requires, requests are processed and responded to in order: a
+ * request starts only after all earlier ones have completed, including long polls. Only produce requests are pipelined;
+ * see {@link KafkaRequest#mayOverlap}.
  *
  * <p>Overload causes back-pressure, not errors: the socket is not read while a request is queued or too much is in
  * flight.
@@ -42,7 +42,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private static final int MAX_PENDING = 100;
     private static final long MAX_PENDING_BYTES = 16 << 20;
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
-    /** The reading time allowed for one request. An incomplete request would otherwise keep its memory forever. */
+    /** The time limit for receiving one request. Without it, an incomplete request would hold its memory forever. */
     private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
 
     private record Received(KafkaRequest request, Frame frame) {
@@ -157,7 +157,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         return true;
     }
 
-    /** {@link RequestFrames} also calls this after a wait for memory. */
+    /** Called after each socket read, and by {@link RequestFrames} when it resumes after waiting for memory. */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         advance(context);
@@ -284,7 +284,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                     requestContext.correlationId(),
                     message);
         } catch (RuntimeException e) {
-            // Responses come in order, so the client would wait for this one forever.
+            // Close the connection: responses must be sent in order, so the client would wait for this one forever.
             LOG.error(
                     "cannot serialize a {} response of version {}; closing the connection of client {}",
                     requestContext.header.apiKey(),
@@ -314,9 +314,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     }
 
     /**
-     * Whether to keep reading the socket. Reading continues while a single request is pending, so that a disconnect
-     * during a long poll is noticed. It stops while memory is scarce, because the producers of a busy partition would
-     * otherwise use it all.
+     * Returns whether to keep reading the socket. Reading continues during a single pending request, so that a
+     * disconnect during a long poll is noticed. Reading pauses while memory is scarce, so that the producers of one
+     * busy partition cannot use it all.
      */
     private boolean mayRead() {
         int pending = queued.size() + inFlight.size();

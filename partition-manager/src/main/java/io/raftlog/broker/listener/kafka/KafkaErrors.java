@@ -14,7 +14,10 @@ final class KafkaErrors {
 
     private KafkaErrors() {}
 
-    /** For requests that Kafka sends to its controller. Clients retry them after NOT_CONTROLLER. */
+    /**
+     * Maps an error for a request that Kafka would send to its controller. Clients retry such requests after
+     * NOT_CONTROLLER.
+     */
     static Errors ofController(ErrorCode code) {
         return code == ErrorCode.NOT_READY ? Errors.NOT_CONTROLLER : of(code);
     }
@@ -80,7 +83,7 @@ final class KafkaErrors {
             case INSTANCE_ID_IN_USE -> Errors.UNRELEASED_INSTANCE_ID;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
             case LEVEL_TOO_LOW -> Errors.UNSUPPORTED_VERSION;
-            // Kafka's clients never cause these.
+            // Requests of Kafka clients never result in these errors.
             case PARTITION_NOT_OWNED,
                     OFFSET_BEYOND_END,
                     OFFSET_WOULD_GO_BACK,

@@ -68,7 +68,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The permissions that each request of Kafka's protocol needs, and whether it needs a ready node. */
 final class KafkaPermissions {
-    /** @param notReady the error while the node starts or stops; {@code NONE} if the request is served then, too */
+    /**
+     * @param notReady the error to return while the node is starting or stopping; {@code NONE} if the request is always
+     *     served
+     */
     record Rule(Function<ApiMessage, List<Permission>> permissions, Errors notReady) {}
 
     private static final Map<ApiKeys, Rule> RULES = new EnumMap<>(ApiKeys.class);
@@ -257,7 +260,7 @@ final class KafkaPermissions {
                 ApiKeys.DESCRIBE_CLIENT_QUOTAS);
         fixed(List.of(ALTER_CONFIGS.cluster()), Errors.NONE, ApiKeys.ALTER_CLIENT_QUOTAS);
 
-        // Every client needs these to connect.
+        // These requests need no permission, because every client needs them to connect.
         fixed(
                 List.of(),
                 Errors.NONE,
@@ -266,7 +269,7 @@ final class KafkaPermissions {
                 ApiKeys.SASL_AUTHENTICATE,
                 ApiKeys.DESCRIBE_CLUSTER);
 
-        // These features do not exist here, and their requests always get the same error.
+        // These features are not supported. Their requests always fail, so they need no permission.
         fixed(
                 List.of(),
                 Errors.NONE,
@@ -279,7 +282,7 @@ final class KafkaPermissions {
 
     private KafkaPermissions() {}
 
-    /** Throws for a key without a rule, so that no request can be served without one. */
+    /** Returns the rule for an API key. Throws if there is none, so that no request is served without authorization. */
     static Rule of(ApiKeys key) {
         return Objects.requireNonNull(RULES.get(key), () -> key + " has no permissions");
     }
@@ -300,7 +303,7 @@ final class KafkaPermissions {
         }
     }
 
-    /** Newer versions of most requests name a topic only by its id. */
+    /** Returns the topic resource by name or, for newer request versions without names, by id. */
     private static Resource topic(@Nullable String name, Uuid id) {
         return name == null || name.isEmpty() ? new Resource.TopicId(KafkaBackend.uuid(id)) : new Topic(name);
     }

@@ -11,7 +11,7 @@ import org.apache.kafka.common.requests.RequestContext;
 /**
  * A parsed request of a client.
  *
- * @param order shared by all requests of a connection
+ * @param order the ordering state that all requests of the connection share
  */
 record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder order) {
     static Caller caller(RequestContext context) {
@@ -23,9 +23,9 @@ record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder or
     }
 
     /**
-     * Whether this request may start before an earlier one of its connection has its response. Partitions append
-     * batches in the order of arrival, but a transactional batch may first wait for its transaction, and others would
-     * overtake it.
+     * Returns whether this request may start while an earlier request of its connection is in flight. This is allowed
+     * only for produce requests with the same transactional id: a transactional batch may wait for its transaction, and
+     * batches of other producers would overtake it.
      */
     boolean mayOverlap(KafkaRequest earlier) {
         return body instanceof ProduceRequest next

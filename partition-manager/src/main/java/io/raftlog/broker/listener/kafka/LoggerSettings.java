@@ -87,7 +87,8 @@ final class LoggerSettings implements ConfigResources {
             throw new InvalidConfigurationException(
                     operation.value() + " is not one of " + new TreeSet<>(LogLevelConfig.VALID_LOG_LEVELS));
         }
-        // Logback has no FATAL, and OFF would hide the Ratis errors that make a node stop (RatisErrors).
+        // Map FATAL to ERROR: Logback has no FATAL, and OFF would hide the Ratis errors on which a node halts (see
+        // RatisErrors).
         return LogLevelConfig.FATAL_LOG_LEVEL.equals(operation.value())
                 ? Level.ERROR
                 : Level.toLevel(operation.value());

@@ -33,8 +33,9 @@ import org.apache.kafka.common.requests.MetadataRequest;
 /**
  * Handles Metadata and DescribeCluster.
  *
- * <p>A response waits up to a second for the leaders of the requested topics. Kafka's Java client doubles its backoff,
- * up to a second, after each response without a leader, so it would notice the end of a failover late.
+ * <p>A response waits up to a second for the requested topics to have leaders. Otherwise Kafka's Java client would
+ * notice the end of a failover late, because it doubles its backoff (up to a second) after each response without a
+ * leader.
  *
  * <p>Thread-safe.
  */

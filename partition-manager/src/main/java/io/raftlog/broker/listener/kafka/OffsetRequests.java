@@ -140,7 +140,7 @@ final class OffsetRequests {
 
     private ListOffsetsPartitionResponse fill(
             ListOffsetsPartitionResponse response, TimedOffset found, PartitionId id, long timestamp, short version) {
-        // As in a Kafka without remote storage, these offsets do not exist.
+        // As in Kafka without tiered storage, these offsets do not exist.
         boolean remote = timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP
                 || timestamp == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP;
         if (found.offset() < 0 || remote) {
@@ -185,8 +185,8 @@ final class OffsetRequests {
                         .thenApply(found -> found.map(end ->
                                         response.setLeaderEpoch(end.epoch()).setEndOffset(end.endOffset()))
                                 .orElse(response)),
-                // This is the only error after which all clients retry, so it is also returned if no quorum confirms
-                // the leadership.
+                // Return NOT_LEADER_OR_FOLLOWER for every failure, because it is the only error that all clients retry
+                // here.
                 error -> response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code()));
     }
 }

@@ -38,7 +38,7 @@ import org.apache.kafka.common.requests.ProduceRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles Produce. Batches are acknowledged only once they are on disk on a quorum, whatever {@code acks} says. A
+ * Handles Produce. Batches are acknowledged only once they are on disk on a quorum, regardless of {@code acks}. A
  * request with {@code acks=0} gets no response.
  *
  * <p>Thread-safe. The batches of one connection enter their partition in request order.
@@ -93,8 +93,8 @@ final class ProduceRequests {
         }
 
         /**
-         * Refuses the batches through the connection's {@link AppendOrder}. The node may be ready when the next request
-         * arrives, and that request's batches must not overtake these.
+         * Refuses the batches via the connection's {@link AppendOrder}, so that later batches cannot overtake them if
+         * the node becomes ready in the meantime.
          */
         @Override
         CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
@@ -303,8 +303,8 @@ final class ProduceRequests {
     }
 
     /**
-     * Kafka accepts any sequence number from an unknown producer, and some clients cannot recover from
-     * UNKNOWN_PRODUCER_ID. So the client gets a retriable error, and its retry is accepted.
+     * Converts UNKNOWN_PRODUCER into a retriable error, and makes the partition accept the retry. Kafka accepts any
+     * sequence number from an unknown producer, and some clients cannot recover from UNKNOWN_PRODUCER_ID.
      */
     private Refusal resumable(PartitionId id, ByteBuffer bytes, Refusal refusal, short version) {
         if (refusal.code() != ErrorCode.UNKNOWN_PRODUCER) {
@@ -312,11 +312,11 @@ final class ProduceRequests {
         }
         RecordBatch batch = RecordBatch.of(bytes);
         if (batch.isTransactional() && version >= LEADER_ENLISTS) {
-            // Each transaction has an epoch of its own, which begins at sequence 0.
+            // In this protocol version, each transaction has its own epoch and must start at sequence 0.
             return Refusal.of(ErrorCode.OUT_OF_ORDER_SEQUENCE, refusal.message());
         }
         backend.handlers().produce().allowResumption(id, batch.producerId());
-        return Refusal.of(ErrorCode.BUSY, refusal.message() + "; its oldest batch is taken when it is sent again");
+        return Refusal.of(ErrorCode.BUSY, refusal.message() + "; a retry of its oldest batch will be accepted");
     }
 
     /**
@@ -330,7 +330,7 @@ final class ProduceRequests {
         } catch (InvalidRecordException | UnsupportedCompressionTypeException e) {
             return Optional.of(e);
         } catch (CorruptRecordException | IllegalArgumentException | IndexOutOfBoundsException e) {
-            return Optional.empty(); // The handler refuses these bytes, with a better message.
+            return Optional.empty(); // The handler refuses these bytes with a better message.
         }
     }
 
@@ -338,7 +338,7 @@ final class ProduceRequests {
         if (code == ErrorCode.INVALID_TRANSACTION_STATE && version >= HAS_ABORTABLE && isTransactional(batch)) {
             return Errors.TRANSACTION_ABORTABLE;
         }
-        // Earlier clients do not retry a batch after CONCURRENT_TRANSACTIONS.
+        // Older clients do not retry a batch after CONCURRENT_TRANSACTIONS.
         return code == ErrorCode.TRANSACTION_ENDING && version < LEADER_ENLISTS
                 ? Errors.NOT_ENOUGH_REPLICAS
                 : KafkaErrors.of(code);

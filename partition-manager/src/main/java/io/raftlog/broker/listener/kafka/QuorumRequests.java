@@ -20,7 +20,7 @@ import org.apache.kafka.common.requests.DescribeQuorumRequest;
 
 /**
  * Handles DescribeQuorum, with the metadata group as Kafka's controller quorum (KIP-595, KIP-836). Without this
- * request, consoles assume that the cluster uses ZooKeeper.
+ * request, management UIs assume that the cluster uses ZooKeeper.
  *
  * <p>Thread-safe.
  */

@@ -59,7 +59,7 @@ final class ReassignmentRequests {
                 (context, request) -> remove(request.data().brokerId()));
     }
 
-    /** Fails while the node holds replicas. As in Kafka, they must be reassigned first. */
+    /** Handles UnregisterBroker. It fails while the node holds replicas, which must be reassigned first. */
     private CompletableFuture<UnregisterBrokerResponseData> remove(int node) {
         var request = ChangeNodeRequest.newBuilder()
                 .setNodeId(node)
@@ -100,7 +100,7 @@ final class ReassignmentRequests {
         return response;
     }
 
-    /** @param topics null for all */
+    /** @param topics the requested topics; null for all topics */
     private static boolean isRequested(
             @Nullable List<ListPartitionReassignmentsTopics> topics, String name, int partition) {
         return topics == null
@@ -109,7 +109,10 @@ final class ReassignmentRequests {
                                 && topic.partitionIndexes().contains(partition));
     }
 
-    /** Omits a replica that is rebuilt in place and a cancelled reassignment, because Kafka shows neither. */
+    /**
+     * Returns the ongoing reassignment of a partition. In-place rebuilds and cancelled reassignments are omitted,
+     * because Kafka shows neither.
+     */
     private static Optional<OngoingPartitionReassignment> reassignment(
             RegisteredTopic topic, int partition, MetadataImage image) {
         List<Integer> now = topic.partitions().get(partition).replicas();

@@ -11,16 +11,19 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable.
  *
  * @param message the response; null for a produce request with {@code acks=0}, which gets no response
- * @param closes whether the connection ends
- * @param done run once the message was sent, or will never be
+ * @param closes whether to close the connection
+ * @param done called once the message has been sent or discarded
  */
 record Reply(@Nullable ApiMessage message, boolean closes, Runnable done) {
     static final Reply NONE = new Reply(null, false, () -> {});
 
-    /** Signals an error to a client that expects no response. */
+    /** Closes the connection, which is the only way to signal an error to a client that expects no response. */
     static final Reply CLOSE = new Reply(null, true, () -> {});
 
-    /** Kafka's error response to a request. A produce request with {@code acks=0} has none. */
+    /**
+     * Creates Kafka's error response to a request. For a produce request with {@code acks=0}, closes the connection
+     * instead.
+     */
     static Reply error(AbstractRequest request, ApiException error) {
         var response = request.getErrorResponse(error);
         return response == null ? CLOSE : of(response.data());

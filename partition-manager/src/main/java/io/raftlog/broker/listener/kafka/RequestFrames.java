@@ -19,8 +19,8 @@ import java.util.Arrays;
  */
 final class RequestFrames extends ChannelInboundHandlerAdapter {
     /**
-     * The factor by which a request's array grows. One full socket read (64 KiB) then allocates enough for a request of
-     * 1 MiB, the largest that most clients send.
+     * The factor by which a request's array grows. After one full socket read (64 KiB), the array fits a request of 1
+     * MiB, the largest that most clients send.
      */
     private static final int GROWTH_FACTOR = 16;
 

@@ -65,12 +65,12 @@ final class RequestMemory {
         return usedBytes;
     }
 
-    /** Whether more than half is in use. */
+    /** Returns whether more than half of the capacity is in use. */
     synchronized boolean isScarce() {
         return usedBytes > capacity / 2;
     }
 
-    /** Called under the lock. */
+    /** Grants the bytes if they fit, or if this request may exceed the capacity. Must be called under the lock. */
     private boolean grant(Share share, int amount) {
         if (usedBytes + amount > capacity) {
             if (overdrawn != null && overdrawn != share) {

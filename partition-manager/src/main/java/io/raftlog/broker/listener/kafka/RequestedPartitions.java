@@ -5,10 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Function;
 
-/**
- * The partitions of a request as Kafka reads them: a partition that is named twice counts once, and its last entry
- * wins.
- */
+/** Deduplicates the partitions of a request as Kafka does: if a partition is listed twice, the last entry wins. */
 final class RequestedPartitions {
     private RequestedPartitions() {}
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * share only the field name, so this uses reflection.
  */
 final class ResponseErrors {
-    /** The getters of a message's own error, and of its parts. */
+    /** For each message class, the getters of its error code and of its nested collections. */
     private static final ClassValue<List<Method>> GETTERS = new ClassValue<>() {
         @Override
         protected List<Method> computeValue(Class<?> type) {

@@ -45,8 +45,7 @@ final class ResponseWriter implements Writable {
      * Serializes the length prefix, the header and the body.
      *
      * @return the parts to write to the socket, in order; never empty
-     * @throws RuntimeException if {@code body} has a field that {@code version} lacks: a defect of the handler that
-     *     filled it
+     * @throws RuntimeException if {@code body} has a field that {@code version} lacks: a bug in the handler
      */
     static List<Object> write(
             ByteBufAllocator allocator, ApiKeys api, short version, int correlationId, ApiMessage body) {

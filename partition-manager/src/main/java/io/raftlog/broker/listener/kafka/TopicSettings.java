@@ -21,8 +21,8 @@ import org.apache.kafka.server.config.ConfigSynonym;
 import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
 
 /**
- * The configs of topics. A config that is set shows its value even if it has no effect here. Declarative tools would
- * otherwise set it again on every run.
+ * The config resources for topics. A config that was set explicitly is reported with its value even if it has no effect
+ * in raftlog, because declarative tools would otherwise set it again on every run.
  *
  * <p>Thread-safe.
  */

@@ -30,7 +30,7 @@ import org.apache.kafka.common.requests.ListTransactionsRequest;
  * <p>Thread-safe.
  */
 final class TransactionListRequests {
-    /** Kafka's states. The last two never occur here, but are valid filters. */
+    /** Kafka's transaction states. The last two never occur in raftlog, but are valid filters. */
     private static final Set<String> STATES = Stream.concat(
                     Stream.of(Phase.values()).map(TransactionListRequests::name),
                     Stream.of("PrepareEpochFence", "Dead"))

@@ -101,7 +101,7 @@ final class TransactionRequests {
             InitProducerIdRequestData request, short version) {
         String id = request.transactionalId();
         var response = new InitProducerIdResponseData().setProducerEpoch(RecordBatch.NO_PRODUCER_EPOCH);
-        // Invalid UTF-8 grows when it is decoded, so an id can be too long for any response.
+        // Also check the id's length: invalid UTF-8 expands when it is decoded, so the id may not fit into a response.
         if ((request.producerId() == RecordBatch.NO_PRODUCER_ID)
                         != (request.producerEpoch() == RecordBatch.NO_PRODUCER_EPOCH)
                 || (id != null
@@ -128,8 +128,8 @@ final class TransactionRequests {
 
     private Errors initError(Refusal refusal, short version) {
         if (refusal.code() == ErrorCode.LEVEL_TOO_LOW && !loggedLevelTooLow.getAndSet(true)) {
-            // The response cannot carry the reason.
-            LOG.warn("a Kafka client asks for transactions: {}", KafkaErrors.message(refusal));
+            // Log the reason, because the response has no field for it.
+            LOG.warn("cannot start a transactional Kafka producer: {}", KafkaErrors.message(refusal));
         }
         return switch (refusal.code()) {
             case INVALID_REQUEST -> Errors.INVALID_TRANSACTION_TIMEOUT;

@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the number of open connections, in total and per client address. Further ones are closed at once, before any
- * memory is spent on them. Otherwise a client that opens connections without end could use up the file descriptors that
- * the log and the other nodes need.
+ * Limits the number of open connections, in total and per client address, so that clients cannot exhaust the file
+ * descriptors that logs and peer connections need. Excess connections are closed immediately, before any memory is
+ * allocated for them.
  *
  * <p>Thread-safe.
  */
@@ -76,7 +76,8 @@ public final class BoundedAcceptor extends NioServerSocketChannel {
         if (System.nanoTime() - warnedAtNanos >= WARNING_INTERVAL_NANOS) {
             warnedAtNanos = System.nanoTime();
             LOG.warn(
-                    "a connection from {} is refused: {} are open, {} of them from there; {} were refused so far ({})",
+                    "a connection from {} is refused: {} are open, {} of them from that address; {} were refused so"
+                            + " far ({})",
                     address.getHostAddress(),
                     totalOpen,
                     fromAddress,
