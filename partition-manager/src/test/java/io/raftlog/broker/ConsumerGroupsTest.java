@@ -85,16 +85,16 @@ class ConsumerGroupsTest {
 
     @Test
     void anOwnerIsNotifiedWhenItMustRevokePartitions() {
-        createWithRecords("told", 4);
+        createWithRecords("notified", 4);
         TestGroup group = new TestGroup(nodes, "telling");
-        TestGroup.Member owner = group.member("owner", "", "told");
+        TestGroup.Member owner = group.member("owner", "", "notified");
         owner.join();
         TestGroup.awaitStable(owner);
         assertThat(owner.awaitAssignmentChange(Duration.ZERO)).isFalse();
 
         CompletableFuture<Boolean> changed =
                 CompletableFuture.supplyAsync(() -> owner.awaitAssignmentChange(Duration.ofSeconds(30)));
-        group.member("newcomer", "", "told").join();
+        group.member("newcomer", "", "notified").join();
 
         assertThat(changed).succeedsWithin(TestCluster.TIMEOUT).isEqualTo(true);
         // The owner is still a member, so the notification was not caused by its removal from the group.

@@ -30,8 +30,8 @@ public final class FetchHandler {
     static final Duration MAX_WAIT = Duration.ofSeconds(30);
 
     /**
-     * The maximum number of partitions in one fetch. It exceeds what one node holds, because a client with stale
-     * metadata may also request partitions of other nodes.
+     * The maximum number of partitions in one fetch. It is sized for a whole cluster, because a client with stale
+     * metadata may request more partitions than this node holds.
      */
     static final int MAX_TARGETS = 5_000;
 

@@ -76,8 +76,7 @@ public final class QuarantinedReplicas {
 
     private static String progress(Reassignment rebuild) {
         return switch (rebuild.phase()) {
-            case REMOVING -> "it is being rebuilt: it is removed from its group as soon as the other replicas form a"
-                    + " quorum";
+            case REMOVING -> "it is being rebuilt: it is removed from its group as soon as the other replicas form a quorum";
             case WIPING, QUEUED ->
                 "it is being rebuilt: its data is deleted, and the copy is queued";
             case ADDING, REVERTING -> "it is being rebuilt: the partition's leader copies its data to it";

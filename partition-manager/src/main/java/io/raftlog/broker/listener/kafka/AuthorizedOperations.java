@@ -32,7 +32,7 @@ enum AuthorizedOperations {
         this.bits = all;
     }
 
-    /** Returns the bit field for a response, or Kafka's "omitted" value if the request did not ask for it. */
+    /** Returns the bit field for a response, or Kafka's "omitted" value if authorized operations were not requested. */
     int field(boolean requested) {
         return requested ? bits : Integer.MIN_VALUE;
     }

@@ -51,7 +51,7 @@ final class ProducerCall implements ClientResponseObserver<ProduceRequest, Produ
     ProduceResponse nextResponse() throws InterruptedException {
         ProduceResponse response = responses.poll(MemoryGrpcServer.DEADLINE.toSeconds(), TimeUnit.SECONDS);
         if (response == null) {
-            throw new AssertionError("no answer");
+            throw new AssertionError("no response");
         }
         return response;
     }

@@ -107,7 +107,8 @@ class GroupViewsTest {
                                 + " 191201 -n 1");
         assertThat(Json.line(view.partitions().get(1)))
                 .isEqualTo("{\"topic\":\"orders\",\"partition\":4,\"committed\":191200,\"first\":0,\"end\":199970,"
-                        + "\"lag\":8770,\"behindMs\":41000,\"member\":\"bill-c\",\"inFlightOffset\":191201,\"inFlightMs\":38000,"
+                        + "\"lag\":8770,\"behindMs\":41000,\"member\":\"bill-c\","
+                        + "\"inFlightOffset\":191201,\"inFlightMs\":38000,"
                         + "\"state\":\"SLOW: record 191201 in progress for 38.0 s\"}");
         assertThat(Json.line(view.members().get(0)))
                 .isEqualTo("{\"name\":\"bill-a\",\"memberId\":\"aaaaaaaa-0000-4000-8000-000000000000\","
