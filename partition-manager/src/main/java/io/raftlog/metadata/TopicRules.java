@@ -46,7 +46,8 @@ public final class TopicRules {
 
     static Optional<Refusal> checkNewPartitions(int count) {
         if (count < 1) {
-            return Optional.of(Refusal.of(ErrorCode.INVALID_PARTITION_COUNT, "the partition count " + count + " is less than 1"));
+            return Optional.of(
+                    Refusal.of(ErrorCode.INVALID_PARTITION_COUNT, "the partition count " + count + " is less than 1"));
         } else if (count > MAX_NEW_PARTITIONS) {
             return Optional.of(new Refusal(
                     ErrorCode.LIMIT_EXCEEDED,

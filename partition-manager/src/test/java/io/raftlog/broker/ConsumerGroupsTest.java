@@ -86,7 +86,7 @@ class ConsumerGroupsTest {
     @Test
     void anOwnerIsNotifiedWhenItMustRevokePartitions() {
         createWithRecords("notified", 4);
-        TestGroup group = new TestGroup(nodes, "telling");
+        TestGroup group = new TestGroup(nodes, "notifying");
         TestGroup.Member owner = group.member("owner", "", "notified");
         owner.join();
         TestGroup.awaitStable(owner);

@@ -102,8 +102,7 @@ class ListenersTest {
                 }));
 
         assertThat(refused.refusal().code()).isEqualTo(ErrorCode.CONFIG_BROKEN);
-        assertThat(refused)
-                .hasMessage("cannot listen on host.invalid:9501: unknown host \"host.invalid\"");
+        assertThat(refused).hasMessage("cannot listen on host.invalid:9501: unknown host \"host.invalid\"");
         assertThat(refused.refusal().hint()).contains("set raft.listen to");
         assertThat(folder).isEmptyDirectory();
     }

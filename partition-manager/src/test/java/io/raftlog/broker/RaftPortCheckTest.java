@@ -35,9 +35,8 @@ class RaftPortCheckTest {
         unreachable.put(1, "Connection refused");
 
         assertThat(messages())
-                .containsExactly(
-                        "other nodes connect to node 1 at rl1:9501 (Connection refused), but that address is"
-                                + " unreachable: the node listens on 127.0.0.1:9501");
+                .containsExactly("other nodes connect to node 1 at rl1:9501 (Connection refused), but that address is"
+                        + " unreachable: the node listens on 127.0.0.1:9501");
         assertThat(check.notices())
                 .allSatisfy(notice -> assertThat(notice.hint()).contains("set raft.listen"));
     }

@@ -70,8 +70,7 @@ class MetadataProperties {
     }
 
     @Property
-    void everyPartitionHasReplicationFactorDistinctRegisteredReplicas(
-            @ForAll("commands") List<Command> commands) {
+    void everyPartitionHasReplicationFactorDistinctRegisteredReplicas(@ForAll("commands") List<Command> commands) {
         MetadataFixture metadata = new MetadataFixture();
 
         for (Command command : commands) {

@@ -153,14 +153,16 @@ public final class GroupHandler {
                 "the member rejoins with its next poll; if processing takes that long, increase its progressTimeout");
     }
 
-    public CompletableFuture<AwaitAssignmentChangeResponse> awaitAssignmentChange(AwaitAssignmentChangeRequest request) {
+    public CompletableFuture<AwaitAssignmentChangeResponse> awaitAssignmentChange(
+            AwaitAssignmentChangeRequest request) {
         UUID memberId = Protos.uuid("member_id", request.getMemberId());
         Duration timeout = Duration.ofMillis(Math.max(0, Math.min(MAX_WAIT_MS, request.getMaxWaitMs())));
         return atCoordinator(
                         request.getGroupId(),
                         () -> coordinator.awaitAssignmentChange(request.getGroupId(), memberId, timeout))
-                .thenApply(changed ->
-                        AwaitAssignmentChangeResponse.newBuilder().setChanged(changed).build());
+                .thenApply(changed -> AwaitAssignmentChangeResponse.newBuilder()
+                        .setChanged(changed)
+                        .build());
     }
 
     public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request) {

@@ -88,7 +88,8 @@ public final class MetricsPage {
                 "Bytes of produce requests in flight",
                 handlers.produce().inFlightBytes());
         gauges.set("raftlog.disk.free.bytes", "Free space on the disk of data.dir", space.free());
-        gauges.set("raftlog.disk.free.min.bytes", "Free disk space below which new records are refused", space.needed());
+        gauges.set(
+                "raftlog.disk.free.min.bytes", "Free disk space below which new records are refused", space.needed());
         return metrics.text();
     }
 }

@@ -103,7 +103,9 @@ public final class NewReplicas {
         try {
             content = file.read();
         } catch (CorruptLogException e) {
-            LOG.warn("cannot determine which new replicas were opened before; they vote only after their first entry", e);
+            LOG.warn(
+                    "cannot determine which new replicas were opened before; they vote only after their first entry",
+                    e);
             return Optional.empty();
         }
         return content.map(ids -> {

@@ -93,7 +93,8 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
                 .setMemberId(ByteStrings.of(member.memberId()))
                 .setMaxWaitMs(Math.toIntExact(maxWait.toMillis()))
                 .build();
-        return router.pollCoordinator(GroupsGrpc.getAwaitAssignmentChangeMethod(), request, maxWait.plus(HEARTBEAT_TIMEOUT))
+        return router.pollCoordinator(
+                        GroupsGrpc.getAwaitAssignmentChangeMethod(), request, maxWait.plus(HEARTBEAT_TIMEOUT))
                 .thenApply(AwaitAssignmentChangeResponse::getChanged);
     }
 

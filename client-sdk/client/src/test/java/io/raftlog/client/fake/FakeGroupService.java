@@ -115,7 +115,8 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
     }
 
     @Override
-    public void awaitAssignmentChange(AwaitAssignmentChangeRequest request, StreamObserver<AwaitAssignmentChangeResponse> out) {
+    public void awaitAssignmentChange(
+            AwaitAssignmentChangeRequest request, StreamObserver<AwaitAssignmentChangeResponse> out) {
         MemberProfile profile =
                 new MemberProfile(request.getGroupId(), ByteStrings.uuid(request.getMemberId()), "", "", SESSION);
         Duration maxWait = Duration.ofMillis(request.getMaxWaitMs());
@@ -125,8 +126,12 @@ final class FakeGroupService extends GroupsGrpc.GroupsImplBase {
                         .awaitAssignmentChange(profile, maxWait)
                         .copy()
                         .completeOnTimeout(false, maxWait.toMillis(), TimeUnit.MILLISECONDS),
-                changed -> AwaitAssignmentChangeResponse.newBuilder().setChanged(changed).build(),
-                error -> AwaitAssignmentChangeResponse.newBuilder().setError(error).build());
+                changed -> AwaitAssignmentChangeResponse.newBuilder()
+                        .setChanged(changed)
+                        .build(),
+                error -> AwaitAssignmentChangeResponse.newBuilder()
+                        .setError(error)
+                        .build());
     }
 
     @Override

@@ -76,15 +76,15 @@ public final class QuarantinedReplicas {
 
     private static String progress(Reassignment rebuild) {
         return switch (rebuild.phase()) {
-            case REMOVING -> "it is being rebuilt: it is removed from its group as soon as the other replicas form a quorum";
-            case WIPING, QUEUED ->
-                "it is being rebuilt: its data is deleted, and the copy is queued";
+            case REMOVING ->
+                "it is being rebuilt: it is removed from its group as soon as the other replicas form a quorum";
+            case WIPING, QUEUED -> "it is being rebuilt: its data is deleted, and the copy is queued";
             case ADDING, REVERTING -> "it is being rebuilt: the partition's leader copies its data to it";
         };
     }
 
     private String hint() {
-        return "it is rebuilt as soon as a majority of the partition's replicas is intact; its files are kept"
-                + " in " + raftDirectory.resolve("quarantined") + " until then";
+        return "it is rebuilt as soon as a majority of the partition's replicas is intact; its files are kept" + " in "
+                + raftDirectory.resolve("quarantined") + " until then";
     }
 }

@@ -107,8 +107,8 @@ public final class HttpListener implements AutoCloseable {
         Supplier<CompletableFuture<HttpPage>> page =
                 pages.get(exchange.getRequestURI().getPath());
         if (page == null) {
-            return CompletableFuture.completedFuture(
-                    HttpPage.text(404, "not found; available paths: " + String.join(" ", new TreeSet<>(pages.keySet()))));
+            return CompletableFuture.completedFuture(HttpPage.text(
+                    404, "not found; available paths: " + String.join(" ", new TreeSet<>(pages.keySet()))));
         }
         try {
             return page.get();

@@ -27,7 +27,7 @@ groups:
     expr: raftlog_replicas_quarantined > 0
     for: 10m
     labels: {severity: warning}
-    annotations: {summary: "node {{ $labels.node }} has damaged replicas that are not rebuilt", run: "raftlog cluster health"}
+    annotations: {summary: "node {{ $labels.node }} has quarantined replicas that have not been rebuilt", run: "raftlog cluster health"}
   - alert: RaftlogNodeNeedsAttention
     expr: raftlog_node_notices > 0
     for: 5m
@@ -52,4 +52,4 @@ groups:
     expr: histogram_quantile(0.99, sum by (cluster, le) (rate(raftlog_produce_seconds_bucket[5m]))) > 1
     for: 5m
     labels: {severity: warning}
-    annotations: {summary: "produce latency, p99, is {{ $value }} s", run: "raftlog cluster info -o wide"}
+    annotations: {summary: "p99 produce latency is {{ $value }} s", run: "raftlog cluster info -o wide"}
