@@ -125,7 +125,7 @@ public final class TopicRules {
                 (suggestion + create).strip());
     }
 
-    /** The refusal for a partition that the topic does not have; empty if it has it. */
+    /** Returns a refusal if the topic does not have this partition. */
     public static Optional<Refusal> checkPartition(RegisteredTopic topic, int partition) {
         return topic.hasPartition(partition)
                 ? Optional.empty()
@@ -133,7 +133,7 @@ public final class TopicRules {
                         ErrorCode.UNKNOWN_PARTITION,
                         "topic \"" + topic.name() + "\" has partitions 0 to "
                                 + (topic.partitions().size() - 1) + ", not " + partition,
-                        "see them: raftlog topic describe " + topic.name()));
+                        "see the partitions: raftlog topic describe " + topic.name()));
     }
 
     public static Refusal unknownTopicId(UUID id) {

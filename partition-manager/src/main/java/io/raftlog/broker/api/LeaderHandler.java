@@ -89,8 +89,9 @@ public final class LeaderHandler {
     }
 
     /**
-     * Waits for the preferred leaders. Each leader transfers its leadership by itself once the preferred replica has
-     * caught up. Unclean elections could lose records and are always refused.
+     * Handles a request for preferred leader elections. The current leader transfers leadership on its own once the
+     * preferred replica has caught up, so this method only waits. Unclean elections could lose records and are always
+     * refused.
      *
      * @return a result for each partition that exists
      */

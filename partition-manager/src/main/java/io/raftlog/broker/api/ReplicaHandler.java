@@ -49,8 +49,9 @@ public final class ReplicaHandler {
     }
 
     /**
-     * As {@link #trim}, with the rules of Kafka's DeleteRecords: -1 is the high watermark, and a topic that is only
-     * compacted is refused. {@link #trim} accepts such a topic, because a restore needs to trim it.
+     * Like {@link #trim}, but with the rules of Kafka's DeleteRecords: offset -1 means the high watermark, and topics
+     * with {@code cleanup.policy=compact} are refused. {@link #trim} accepts such topics, because a restore needs to
+     * trim them.
      */
     public CompletableFuture<Long> deleteRecords(PartitionId id, long beforeOffset) {
         if (leadingEpoch(id) == 0) {
@@ -68,7 +69,7 @@ public final class ReplicaHandler {
         return trim(id, beforeOffset < 0 ? highWatermark : beforeOffset);
     }
 
-    /** Empty if this node has no running replica of the partition. */
+    /** Returns the status of the local replica; empty if this node has no running replica of the partition. */
     public Optional<PartitionReplica.Status> status(PartitionId id) {
         return routing.find(id).flatMap(LocalPartition::status);
     }

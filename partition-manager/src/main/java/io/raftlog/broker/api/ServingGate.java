@@ -43,7 +43,7 @@ public final class ServingGate {
         phase = Phase.STOPPING;
     }
 
-    /** Why a request must be refused now; empty if it may proceed. */
+    /** Returns the refusal for requests while the node is starting or stopping; empty while it is serving. */
     public Optional<Refusal> refusal() {
         return switch (phase) {
             case SERVING -> Optional.empty();

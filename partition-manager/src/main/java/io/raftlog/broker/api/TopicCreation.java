@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates topics and partitions as Kafka's clients expect it, on top of {@link TopicHandler}. Names must not collide,
- * even replication factors are rounded, and missing topics can be created automatically. A future waits for the
- * {@linkplain LeaderHandler#awaitPreferredLeaders leaders} of the new partitions. It succeeds even if that wait times
+ * Creates topics and partitions with Kafka's semantics, on top of {@link TopicHandler}: names must not collide, an even
+ * replication factor is rounded to an odd one, and missing topics can be created automatically. Futures wait for the
+ * {@linkplain LeaderHandler#awaitPreferredLeaders leaders} of the new partitions, but succeed even if that wait times
  * out, because the partitions exist.
  *
  * <p>Thread-safe.
@@ -37,7 +37,10 @@ import org.slf4j.LoggerFactory;
 public final class TopicCreation {
     private static final Logger LOG = LoggerFactory.getLogger(TopicCreation.class);
 
-    /** Metadata requests carry no timeout. The shortest default among clients is five seconds. */
+    /**
+     * How long an automatic creation waits for leaders. Metadata requests carry no timeout, and the shortest default
+     * timeout among clients is five seconds.
+     */
     private static final Duration AUTO_CREATION_LEADER_WAIT = Duration.ofSeconds(3);
 
     private final Api api;
@@ -60,16 +63,15 @@ public final class TopicCreation {
         if (newPartitions > TopicRules.MAX_NEW_PARTITIONS) {
             throw new RequestException(
                     ErrorCode.LIMIT_EXCEEDED,
-                    "the request asks for " + newPartitions + " new partitions, more than "
-                            + TopicRules.MAX_NEW_PARTITIONS,
+                    "the request has " + newPartitions + " new partitions, more than " + TopicRules.MAX_NEW_PARTITIONS,
                     "send several requests");
         }
     }
 
-    /** Fails unless a new topic can have this name. */
+    /** Fails if the name is invalid, is in use, or collides with the name of an existing topic. */
     public CompletableFuture<Void> requireFreeName(String name) {
         MetadataImage image = metadata.image();
-        // The name may be free although this node's copy of the metadata still has it.
+        // Confirm a collision with a fresh image, because the local image may still contain a deleted topic.
         return (collidingTopic(name, image).isPresent()
                         ? metadata.freshImage()
                         : CompletableFuture.completedFuture(image))
@@ -84,7 +86,10 @@ public final class TopicCreation {
                                 "topic " + name + " collides with the existing topic " + other)));
     }
 
-    /** The topic with this name, or with one that differs only in '.' and '_', which Kafka treats as a collision. */
+    /**
+     * Finds an existing topic whose name equals this name, or differs only in '.' and '_', which Kafka treats as a
+     * collision.
+     */
     private static Optional<String> collidingTopic(String name, MetadataImage image) {
         String unified = name.replace('.', '_');
         return unified.contains("_")
@@ -116,7 +121,7 @@ public final class TopicCreation {
     }
 
     /**
-     * Raises a topic's number of partitions to {@code count}, although keys then move to other partitions.
+     * Increases a topic's partition count to {@code count}. This changes the partition of most keys.
      *
      * @param image a fresh image
      * @param assignments the nodes of each new partition; null to let the cluster choose
@@ -158,7 +163,7 @@ public final class TopicCreation {
         }
     }
 
-    /** Starts to create those of the topics that are missing and may be created. */
+    /** Starts the automatic creation of the given topics, if they are missing and the caller may create them. */
     public void createMissing(Caller caller, Collection<String> names) {
         for (String name : names) {
             CompletableFuture<Void> creation = new CompletableFuture<>();
@@ -175,7 +180,7 @@ public final class TopicCreation {
         }
     }
 
-    /** Completes when {@link #createMissing} is no longer creating any of these topics, successfully or not. */
+    /** Completes when all automatic creations of these topics have finished, successfully or not. */
     public CompletableFuture<?> awaitCreations(Collection<String> names) {
         return Futures.all(
                 names.stream().map(inFlight::get).filter(Objects::nonNull).toList());

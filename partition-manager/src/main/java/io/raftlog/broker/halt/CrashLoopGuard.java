@@ -21,7 +21,7 @@ public final class CrashLoopGuard {
 
     private CrashLoopGuard() {}
 
-    /** Why the node must not start; empty if it may. */
+    /** Returns a refusal if the halt notes show that the node must not start. */
     public static Optional<Refusal> refusal(HaltNotes notes) {
         return refusal(notes.all(), notes.file());
     }

@@ -46,7 +46,7 @@ public record HaltNote(
      */
     static final int MAX_TEXT_BYTES = 1_800;
 
-    /** What to do if a process has reached its limit of open files. */
+    /** The hint for a process that has reached its limit of open files. */
     public static final String MORE_FILES =
             "raise its limit of open files (ulimit -n, or LimitNOFILE= of its systemd unit), then start it again";
 
@@ -145,7 +145,7 @@ public record HaltNote(
         return "node " + nodeId + " stopped itself at " + at + ": " + reason + ": " + cause;
     }
 
-    /** What the operator should do about the halt. */
+    /** Returns the recommended action for the operator. */
     public String hint() {
         return switch (code) {
             case STORAGE_FULL -> "free space on the disk of its data directory, then start it again";

@@ -97,7 +97,9 @@ public final class DataDirectory implements AutoCloseable {
         return root.resolve("raft");
     }
 
-    /** Where codecs unpack their native libraries if that is not possible in {@code java.io.tmpdir}. */
+    /**
+     * Returns the directory into which codecs unpack their native libraries if {@code java.io.tmpdir} is not usable.
+     */
     public Path nativeLibraries() {
         return root.resolve("native");
     }

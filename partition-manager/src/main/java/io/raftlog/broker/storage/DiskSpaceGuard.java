@@ -83,7 +83,7 @@ public final class DiskSpaceGuard {
         return guard;
     }
 
-    /** @return the delay before the next check */
+    /** @return the delay before the next check of the free space */
     public Duration check() {
         try {
             free = space.free();
@@ -132,7 +132,7 @@ public final class DiskSpaceGuard {
         return space.free() - limits.resumeBytes();
     }
 
-    /** Why new records are refused; empty if they are not. */
+    /** Returns the refusal for new records; empty if there is enough space. */
     public Optional<Refusal> refusal() {
         return low ? Optional.of(new Refusal(ErrorCode.STORAGE_FULL, message(), hint())) : Optional.empty();
     }

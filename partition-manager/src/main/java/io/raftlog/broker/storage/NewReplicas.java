@@ -97,7 +97,7 @@ public final class NewReplicas {
         recorded = Set.copyOf(blank);
     }
 
-    /** Empty if the file is missing or damaged. */
+    /** Reads the recorded replicas; empty if the file is missing or damaged. */
     private Optional<Set<PartitionId>> read() throws IOException {
         Optional<ByteBuffer> content;
         try {

@@ -4,8 +4,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A member of a consumer group that writes in transactions. Its transactional id consists of the group id and
- * the member id, so that a list of transactions shows their owners.
+ * A consumer group member that writes in transactions. Its transactional id consists of the group id and the member id,
+ * so that the owner of a transaction can be derived from the id.
  */
 public record MemberOfGroup(String groupId, UUID memberId) {
     /** The separator does not occur in a member id, so its last occurrence ends the group id. */

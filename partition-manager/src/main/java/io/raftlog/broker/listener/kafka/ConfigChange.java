@@ -14,12 +14,12 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's change to the settings of one resource. The constructor throws {@link InvalidRequestException} if a key
- * comes twice or lacks its value.
+ * A client's change to the settings of one resource. The constructor throws {@link InvalidRequestException} if a key is
+ * duplicated or has no value.
  *
  * <p>Immutable.
  *
- * @param replacesAll whether settings that no operation names are deleted, as AlterConfigs does it
+ * @param replacesAll whether all other settings are deleted, as in the non-incremental AlterConfigs
  */
 record ConfigChange(List<Operation> operations, boolean replacesAll) {
     /** @param value null only for {@code DELETE} */
@@ -75,7 +75,9 @@ record ConfigChange(List<Operation> operations, boolean replacesAll) {
     /** The keys that a change sets, and those that it resets to their defaults. */
     record Delta(Map<String, String> set, Set<String> unset) {}
 
-    /** As {@link #applyTo}, but only the changed keys, so that a concurrent change to other keys is kept. */
+    /**
+     * Like {@link #applyTo}, but returns only the changed keys, so that concurrent changes to other keys are preserved.
+     */
     Delta delta(Map<String, String> before, ConfigDef definitions) {
         Set<String> changed = new HashSet<>(replacesAll ? before.keySet() : Set.of());
         operations.forEach(operation -> changed.add(operation.key()));
@@ -95,7 +97,7 @@ record ConfigChange(List<Operation> operations, boolean replacesAll) {
         String before = set == null ? ConfigDef.convertToString(key.defaultValue, key.type) : set;
         List<String> elements = new ArrayList<>(List.of(before.split(",", -1)));
         elements.removeIf(String::isEmpty);
-        // As in Kafka, elements are compared with their spaces, and trailing commas are dropped.
+        // As in Kafka, elements are not trimmed before they are compared, and trailing commas are dropped.
         for (String named : Objects.requireNonNull(operation.value()).split(",", 0)) {
             if (operation.type() == OpType.SUBTRACT) {
                 elements.remove(named);

@@ -236,7 +236,8 @@ final class ConfigRequests {
         }
         return ApiResults.attempt(
                 () -> {
-                    // Only topics need a ready node. The log levels of a node that cannot start must be changeable.
+                    // Only topic changes need a ready node, so that log levels can be changed on a node that cannot
+                    // start.
                     if (resource.type() == ConfigResource.Type.TOPIC.id()) {
                         RequestException.throwIfPresent(
                                 api.admit(caller, Permission.Operation.ALTER_CONFIGS.topic(resource.name())));

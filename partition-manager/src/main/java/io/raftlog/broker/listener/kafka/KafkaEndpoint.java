@@ -63,6 +63,6 @@ abstract class KafkaEndpoint implements Endpoint<KafkaRequest, Reply> {
         result.accept(ResponseErrors.nameIn(reply.message()));
     }
 
-    /** Called after all requests have passed the {@link Api}. */
+    /** Called once all the requests that a connection starts together have passed through the {@link Api}. */
     void flush() {}
 }

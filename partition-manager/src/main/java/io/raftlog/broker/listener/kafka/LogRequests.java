@@ -126,7 +126,7 @@ final class LogRequests {
         }
     }
 
-    /** A node has only one log directory, so no replica ever moves. */
+    /** Handles AlterReplicaLogDirs. A node has only one log directory, so no replica ever moves. */
     private AlterReplicaLogDirsResponseData alterLogDirs(AlterReplicaLogDirsRequestData request) {
         var response = new AlterReplicaLogDirsResponseData();
         for (AlterReplicaLogDir directory : request.dirs()) {

@@ -83,7 +83,10 @@ final class RequestMemory {
         return true;
     }
 
-    /** @return the waiting shares that were granted; a small request may overtake a large one */
+    /**
+     * Releases a share, and returns the waiting shares that could then be granted. A small request may overtake
+     * a large one.
+     */
     private synchronized List<Share> releaseShare(Share share) {
         usedBytes -= share.bytes;
         share.bytes = 0;

@@ -77,8 +77,8 @@ final class TopicRequests {
     }
 
     /**
-     * The time that is left to wait for leaders. It ends before the request's timeout, because Kafka's clients would
-     * retry at the timeout, and then get TOPIC_ALREADY_EXISTS.
+     * Returns the time that is left to wait for leaders. The wait ends before the request times out, because Kafka's
+     * clients would then retry and get TOPIC_ALREADY_EXISTS.
      */
     private static Supplier<Duration> leaderWait(int timeoutMs) {
         long deadlineNanos =
@@ -121,7 +121,7 @@ final class TopicRequests {
                         .toList());
     }
 
-    /** Creates topics as a side effect of another request, so each must be admitted separately. */
+    /** Creates topics as a side effect of another request. The permission is checked for each topic. */
     CompletableFuture<CreateTopicsResponseData> createFor(Caller caller, CreateTopicsRequestData request) {
         return create(request, name -> backend.api().admit(caller, Permission.Operation.CREATE.topic(name)));
     }
@@ -163,7 +163,10 @@ final class TopicRequests {
                 : Math.max(0, topic.numPartitions());
     }
 
-    /** Kafka requests a default with -1, and refuses the 0 with which a {@link CreateTopicRequest} does so. */
+    /**
+     * Translates a topic. In Kafka's protocol, a count of -1 selects the default and 0 is invalid; in a
+     * {@link CreateTopicRequest}, 0 selects the default.
+     */
     private CreateTopicRequest.Builder newTopic(CreatableTopic topic) {
         Map<String, String> configs = new HashMap<>();
         for (CreatableTopicConfig config : topic.configs()) {
@@ -216,7 +219,7 @@ final class TopicRequests {
                 .setConfigs(settings.of(topic.getConfigsMap(), topic.getReplicationFactor()).stream()
                         .map(setting -> new CreatableTopicConfigs()
                                 .setName(setting.name())
-                                // Unlike DescribeConfigs, this response repeats a value as it was written.
+                                // Unlike DescribeConfigs, this response returns a value exactly as the client sent it.
                                 .setValue(topic.getConfigsMap().getOrDefault(setting.name(), setting.value()))
                                 .setConfigSource(setting.source().id()))
                         .toList());
@@ -224,7 +227,7 @@ final class TopicRequests {
 
     private CompletableFuture<CreatePartitionsResponseData> addPartitions(CreatePartitionsRequestData request) {
         Supplier<Duration> leaderWait = leaderWait(request.timeoutMs());
-        // How many partitions are new depends on how many there are now.
+        // Use a fresh image, because the number of new partitions depends on the current count.
         CompletableFuture<MetadataImage> current = backend.metadata().freshImage();
         CompletableFuture<Long> newPartitions = current.thenApply(image -> namedOnce(
                         request.topics(), CreatePartitionsTopic::name)

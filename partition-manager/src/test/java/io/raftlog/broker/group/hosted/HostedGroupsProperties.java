@@ -248,8 +248,8 @@ class HostedGroupsProperties {
     }
 
     /**
-     * A heartbeat that was sent before an assignment arrives after it, so the coordinator believes that the member has
-     * revoked the new partitions.
+     * A heartbeat from before an assignment is delivered after it, so the coordinator believes that the member has
+     * revoked the newly assigned partitions.
      */
     @Example
     void afterALateHeartbeatOnlyOneOfTwoReadersCanCommit() {

@@ -51,9 +51,7 @@ class LeaderWaitTest {
         }
     }
 
-    /**
-     * Otherwise every request for a leaderless partition would wait, and delay the other responses on its connection.
-     */
+    /** If every request for a leaderless partition waited, each would delay the other responses on its connection. */
     @Test
     void afterATimeoutLaterRequestsDoNotWaitUntilThereWasALeader() throws NodeStartException {
         partition.leaderId = NO_LEADER;
