@@ -37,7 +37,7 @@ class UnreachablePortsTest {
             // Case: a node listens on an address that no other node can reach.
             hosts.run("rl1", "echo raft.listen=127.0.0.1:9501 >>/etc/raftlog/node.properties\n" + START);
             await(hosts, "rl1", "cat /var/journal", "set raft.listen to an address that the other nodes can reach");
-            await(hosts, "rl1", "cat /etc/raftlog/logs/node.log", "it listens on 127.0.0.1:9501");
+            await(hosts, "rl1", "cat /etc/raftlog/logs/node.log", "the node listens on 127.0.0.1:9501");
             await(hosts, "rl1", HEALTH, "other nodes connect to node 1 at rl1:9501");
 
             // Case: a node cannot write to its log folder.
