@@ -76,7 +76,7 @@ class DiskFaultsTest {
                 writing.assertEverythingIsThereOnce();
                 awaitCaughtUp(cluster);
                 assertThat(notices(cluster)).singleElement().satisfies(notice -> {
-                    assertThat(notice.over()).isTrue();
+                    assertThat(notice.resolved()).isTrue();
                     assertThat(notice.message()).contains("stopped itself", "No space left on device");
                 });
             }
@@ -101,7 +101,7 @@ class DiskFaultsTest {
 
                 await().atMost(DiskCluster.TIMEOUT)
                         .until(() -> notices(cluster).stream()
-                                .anyMatch(notice -> notice.code() == ErrorCode.STORAGE_FULL && !notice.over()));
+                                .anyMatch(notice -> notice.code() == ErrorCode.STORAGE_FULL && !notice.resolved()));
                 writing.assertEverythingIsThereOnce();
                 assertThat(writing.longestPause()).isLessThan(ONE_FAILOVER);
                 assertThat(cluster.nodes.node(FAULTY_NODE).state()).isEqualTo(NodeState.RUNNING);

@@ -10,15 +10,15 @@ import java.util.Map;
  * <p>Immutable.
  *
  * @param replicas ordered by partition, then node
- * @param silentNodes the nodes that did not respond, with the reason
+ * @param unreachableNodes the nodes that did not respond, with the reason
  */
-public record CompactionReport(List<Replica> replicas, Map<Integer, String> silentNodes) {
+public record CompactionReport(List<Replica> replicas, Map<Integer, String> unreachableNodes) {
     /**
      * One replica.
      *
      * @param firstDirtyOffset the offset below which all records are compacted
-     * @param touchableOffset the first offset that cannot be compacted yet, because the Raft log still refers to its
-     *     record
+     * @param firstUncleanableOffset the first offset that cannot be compacted yet, because the Raft log still refers to
+     *     its record
      * @param highWatermark the end of the committed records, exclusive
      * @param requested whether this replica has an unfinished request from {@link Admin#compactNow}
      * @param working whether the replica can work on that request now; if not, compaction continues automatically once
@@ -28,14 +28,14 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> sile
             int partition,
             int nodeId,
             long firstDirtyOffset,
-            long touchableOffset,
+            long firstUncleanableOffset,
             long highWatermark,
             boolean requested,
             boolean working) {}
 
     public CompactionReport {
         replicas = List.copyOf(replicas);
-        silentNodes = Map.copyOf(silentNodes);
+        unreachableNodes = Map.copyOf(unreachableNodes);
     }
 
     /**
@@ -43,7 +43,7 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> sile
      * request when it restarts; {@link #reaches} detects that case.
      */
     public boolean done() {
-        return silentNodes.isEmpty() && replicas.stream().noneMatch(Replica::requested);
+        return unreachableNodes.isEmpty() && replicas.stream().noneMatch(Replica::requested);
     }
 
     /**
@@ -53,7 +53,7 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> sile
     public boolean reaches(CompactionReport earlier) {
         Map<Integer, Long> ends = new HashMap<>();
         earlier.replicas().forEach(each -> ends.merge(each.partition(), each.highWatermark(), Math::max));
-        return silentNodes.isEmpty()
+        return unreachableNodes.isEmpty()
                 && replicas.stream()
                         .allMatch(each ->
                                 each.firstDirtyOffset() >= ends.getOrDefault(each.partition(), each.highWatermark()));

@@ -39,7 +39,8 @@ public record GroupDescription(
      * @param pattern the topic pattern that the member subscribes to, if any
      * @param assigned the member's current assignment
      * @param target the member's assignment after the rebalance
-     * @param quiet the time since the member's last heartbeat; empty if the current coordinator has received none
+     * @param heartbeatAge the time since the member's last heartbeat; empty if the current coordinator has received
+     *     none
      * @param idle the time since the application last polled, committed, or finished a record
      * @param progressTimeout the idle time after which the member's partitions are reassigned; empty for no limit
      * @param inFlight for each partition, the oldest record that was being processed at the last heartbeat
@@ -54,7 +55,7 @@ public record GroupDescription(
             Optional<String> pattern,
             List<TopicPartition> assigned,
             List<TopicPartition> target,
-            Optional<Duration> quiet,
+            Optional<Duration> heartbeatAge,
             Duration idle,
             Optional<Duration> progressTimeout,
             List<InFlightRecord> inFlight) {

@@ -8,6 +8,6 @@ import io.raftlog.protocol.ErrorCode;
  * <p>Immutable.
  *
  * @param hint the suggested remedy, usually a command; may be empty
- * @param over whether the problem is resolved and needs no action
+ * @param resolved whether the problem is resolved and needs no action
  */
-public record NodeNotice(ErrorCode code, String message, String hint, boolean over) {}
+public record NodeNotice(ErrorCode code, String message, String hint, boolean resolved) {}

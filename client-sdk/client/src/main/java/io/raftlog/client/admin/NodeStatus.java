@@ -46,8 +46,8 @@ public record NodeStatus(
      * The failure detector's view of another node.
      *
      * @param suspected whether the peer is suspected to have failed because its heartbeats have stopped
-     * @param quiet the time since the peer's last heartbeat
+     * @param heartbeatAge the time since the peer's last heartbeat
      * @param reason why the peer is suspected; empty if it is not suspected
      */
-    public record Peer(int nodeId, boolean suspected, Duration quiet, String reason) {}
+    public record Peer(int nodeId, boolean suspected, Duration heartbeatAge, String reason) {}
 }

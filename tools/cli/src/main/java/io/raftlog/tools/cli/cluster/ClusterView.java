@@ -82,11 +82,11 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
     /**
      * A problem that a node reports about itself.
      *
-     * @param over whether the problem is resolved
+     * @param resolved whether the problem is resolved
      */
-    record Notice(String code, String message, String hint, boolean over) {
+    record Notice(String code, String message, String hint, boolean resolved) {
         static Notice of(NodeNotice notice) {
-            return new Notice(notice.code().label(), notice.message(), notice.hint(), notice.over());
+            return new Notice(notice.code().label(), notice.message(), notice.hint(), notice.resolved());
         }
     }
 
@@ -94,9 +94,9 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
      * A peer's suspicion that a node has failed.
      *
      * @param node the id of the suspecting peer
-     * @param quietMs the time since that peer last received a heartbeat from the suspected node
+     * @param heartbeatAgeMs the time since that peer last received a heartbeat from the suspected node
      */
-    record Suspicion(int node, long quietMs, String reason) {}
+    record Suspicion(int node, long heartbeatAgeMs, String reason) {}
 
     public static ClusterView of(ClusterDescription cluster) {
         return new ClusterView(
@@ -112,7 +112,8 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
                 .flatMap(node -> node.status().stream())
                 .flatMap(status -> status.peers().stream()
                         .filter(peer -> peer.suspected() && peer.nodeId() == suspect)
-                        .map(peer -> new Suspicion(status.nodeId(), peer.quiet().toMillis(), peer.reason())))
+                        .map(peer -> new Suspicion(
+                                status.nodeId(), peer.heartbeatAge().toMillis(), peer.reason())))
                 .toList();
     }
 
@@ -145,7 +146,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
             node.suspectedBy()
                     .forEach(suspicion -> lines.add("node " + suspicion.node() + " suspects node " + node.id()
                             + ": " + suspicion.reason() + ", last heard "
-                            + Units.duration(Duration.ofMillis(suspicion.quietMs())) + " ago"));
+                            + Units.duration(Duration.ofMillis(suspicion.heartbeatAgeMs())) + " ago"));
         }
         return lines;
     }

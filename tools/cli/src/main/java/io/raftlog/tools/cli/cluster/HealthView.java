@@ -82,11 +82,11 @@ public record HealthView(
         return new HealthView(false, 0, 0, List.of(), List.of(), List.of(reason), List.of(), new TreeMap<>());
     }
 
-    private static List<String> notices(ClusterDescription cluster, boolean over) {
+    private static List<String> notices(ClusterDescription cluster, boolean resolved) {
         return cluster.nodes().stream()
                 .flatMap(node -> node.status().stream())
                 .flatMap(status -> status.notices().stream())
-                .filter(notice -> notice.over() == over)
+                .filter(notice -> notice.resolved() == resolved)
                 .map(NodeNotice::message)
                 .toList();
     }
@@ -120,7 +120,7 @@ public record HealthView(
                 .flatMap(status -> status.peers().stream()
                         .filter(peer -> peer.suspected()
                                 && ready.contains(peer.nodeId())
-                                && peer.quiet().compareTo(RECONNECT_GRACE) > 0)
+                                && peer.heartbeatAge().compareTo(RECONNECT_GRACE) > 0)
                         .map(peer -> "node " + status.nodeId() + " does not hear node " + peer.nodeId() + ": "
                                 + peer.reason()))
                 .toList();

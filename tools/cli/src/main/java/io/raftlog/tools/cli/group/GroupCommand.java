@@ -88,8 +88,8 @@ public final class GroupCommand {
 
         private List<String> table(List<GroupView.Member> members) {
             Table table = output().isWide()
-                    ? new Table("MEMBER", "HOST", "EPOCH", "PARTITIONS", "TARGET", "QUIET", "ID", "SUBSCRIPTION")
-                    : new Table("MEMBER", "HOST", "EPOCH", "PARTITIONS", "TARGET", "QUIET");
+                    ? new Table("MEMBER", "HOST", "EPOCH", "PARTITIONS", "TARGET", "HEARTBEAT", "ID", "SUBSCRIPTION")
+                    : new Table("MEMBER", "HOST", "EPOCH", "PARTITIONS", "TARGET", "HEARTBEAT");
             for (GroupView.Member each : members) {
                 GroupDescription.Member member = each.member();
                 List<Object> row = new ArrayList<>(List.of(
@@ -98,7 +98,7 @@ public final class GroupCommand {
                         member.epoch(),
                         member.assigned().size(),
                         member.target().size(),
-                        Groups.duration(member.quiet())));
+                        Groups.duration(member.heartbeatAge())));
                 if (output().isWide()) {
                     row.add(member.memberId());
                     row.add(member.pattern().orElse(String.join(",", member.topics())));

@@ -161,9 +161,9 @@ record GroupView(
                 .max(Comparator.comparing(GroupDescription.Member::idle))
                 .map(GroupView::stalled);
         for (GroupDescription.Member member : group.members()) {
-            Duration quiet = member.quiet().orElse(Duration.ZERO);
-            if (quiet.compareTo(group.sessionTimeout().dividedBy(2)) > 0) {
-                return Groups.name(member) + " has sent no heartbeat for " + Units.duration(quiet) + "; after "
+            Duration heartbeatAge = member.heartbeatAge().orElse(Duration.ZERO);
+            if (heartbeatAge.compareTo(group.sessionTimeout().dividedBy(2)) > 0) {
+                return Groups.name(member) + " has sent no heartbeat for " + Units.duration(heartbeatAge) + "; after "
                         + Units.duration(group.sessionTimeout()) + " its partitions go to others";
             }
         }

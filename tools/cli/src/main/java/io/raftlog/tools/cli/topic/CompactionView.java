@@ -11,9 +11,9 @@ import java.util.TreeMap;
  * The output of {@code topic compact}.
  *
  * @param done whether all requested compaction is finished
- * @param silentNodes the nodes that did not respond, with the reason
+ * @param unreachableNodes the nodes that did not respond, with the reason
  */
-record CompactionView(String topic, boolean done, List<Replica> replicas, Map<Integer, String> silentNodes) {
+record CompactionView(String topic, boolean done, List<Replica> replicas, Map<Integer, String> unreachableNodes) {
     /**
      * The compaction progress of one replica.
      *
@@ -34,7 +34,7 @@ record CompactionView(String topic, boolean done, List<Replica> replicas, Map<In
                                 replica.highWatermark(),
                                 state(replica)))
                         .toList(),
-                new TreeMap<>(report.silentNodes()));
+                new TreeMap<>(report.unreachableNodes()));
     }
 
     private static String state(CompactionReport.Replica replica) {
@@ -43,7 +43,7 @@ record CompactionView(String topic, boolean done, List<Replica> replicas, Map<In
         }
         return replica.working()
                 ? "compacting"
-                : "waiting for the Raft log to release offset " + replica.touchableOffset();
+                : "waiting for the Raft log to release offset " + replica.firstUncleanableOffset();
     }
 
     /** Returns the lines of the text output. */
@@ -54,7 +54,7 @@ record CompactionView(String topic, boolean done, List<Replica> replicas, Map<In
             table.row(replica.partition(), replica.node(), replica.compactedBelow(), replica.end(), replica.state());
         }
         lines.addAll(table.lines());
-        silentNodes.forEach((node, why) -> lines.add("node " + node + " did not respond: " + why));
+        unreachableNodes.forEach((node, why) -> lines.add("node " + node + " did not respond: " + why));
         return lines;
     }
 }

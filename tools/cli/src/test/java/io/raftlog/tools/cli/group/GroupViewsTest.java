@@ -23,12 +23,13 @@ class GroupViewsTest {
     private static final TopicPartition ZERO = new TopicPartition("orders", 0);
     private static final TopicPartition FOUR = new TopicPartition("orders", 4);
 
-    private static GroupDescription.Member member(String id, String name, TopicPartition partition, Duration quiet) {
-        return member(id, name, partition, quiet, Duration.ZERO);
+    private static GroupDescription.Member member(
+            String id, String name, TopicPartition partition, Duration heartbeatAge) {
+        return member(id, name, partition, heartbeatAge, Duration.ZERO);
     }
 
     private static GroupDescription.Member member(
-            String id, String name, TopicPartition partition, Duration quiet, Duration idle) {
+            String id, String name, TopicPartition partition, Duration heartbeatAge, Duration idle) {
         return new GroupDescription.Member(
                 id,
                 Optional.of(name),
@@ -39,7 +40,7 @@ class GroupViewsTest {
                 Optional.empty(),
                 List.of(partition),
                 List.of(partition),
-                Optional.of(quiet),
+                Optional.of(heartbeatAge),
                 idle,
                 Optional.of(Duration.ofMinutes(5)),
                 List.of());
@@ -114,7 +115,7 @@ class GroupViewsTest {
                 .isEqualTo("{\"name\":\"bill-a\",\"memberId\":\"aaaaaaaa-0000-4000-8000-000000000000\","
                         + "\"instanceId\":\"bill-a\",\"clientId\":\"raftlog-java\",\"host\":\"10.0.0.1\",\"epoch\":7,"
                         + "\"topics\":[\"orders\"],\"pattern\":null,\"assigned\":[{\"topic\":\"orders\","
-                        + "\"partition\":0}],\"target\":[{\"topic\":\"orders\",\"partition\":0}],\"quietMs\":1000,"
+                        + "\"partition\":0}],\"target\":[{\"topic\":\"orders\",\"partition\":0}],\"heartbeatAgeMs\":1000,"
                         + "\"idleMs\":0,\"progressTimeoutMs\":300000,\"inFlight\":[]}");
     }
 

@@ -258,11 +258,11 @@ class JsonShapesTest {
                 .isEqualTo("{\"clusterId\":\"c1\",\"metadataLeader\":2,\"nodes\":["
                         + "{\"id\":2,\"address\":\"127.0.0.1:9402\",\"state\":\"ready\",\"version\":\"0.1.0\","
                         + "\"uptimeMs\":61000,\"pid\":4711,\"replicas\":1,\"leaders\":1,\"maxHeapBytes\":1073741824,\"javaVersion\":\"17.0.15\",\"reason\":\"\",\"notices\":["
-                        + "{\"code\":\"RL-4010\",\"message\":\"it is full\",\"hint\":\"free space\",\"over\":false},"
-                        + "{\"code\":\"RL-4006\",\"message\":\"node 2 stopped itself\",\"hint\":\"\",\"over\":true}],\"suspectedBy\":[]},"
+                        + "{\"code\":\"RL-4010\",\"message\":\"it is full\",\"hint\":\"free space\",\"resolved\":false},"
+                        + "{\"code\":\"RL-4006\",\"message\":\"node 2 stopped itself\",\"hint\":\"\",\"resolved\":true}],\"suspectedBy\":[]},"
                         + "{\"id\":3,\"address\":\"127.0.0.1:9403\",\"state\":\"unreachable\",\"version\":null,"
                         + "\"uptimeMs\":null,\"pid\":null,\"replicas\":null,\"leaders\":null,\"maxHeapBytes\":null,\"javaVersion\":null,\"reason\":\"refused\",\"notices\":[],\"suspectedBy\":["
-                        + "{\"node\":2,\"quietMs\":4200,\"reason\":\"no connection to 127.0.0.1:9403\"}]}]}");
+                        + "{\"node\":2,\"heartbeatAgeMs\":4200,\"reason\":\"no connection to 127.0.0.1:9403\"}]}]}");
     }
 
     @Test
