@@ -91,6 +91,12 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
+        <configuration>
+          <!-- The messages between nodes reuse the client protocol's partition ids and errors. -->
+          <importPaths>
+            <importPath>${project.basedir}/../client-sdk/protocol/src/main/protobuf</importPath>
+          </importPaths>
+        </configuration>
         <executions>
           <execution>
             <goals>

@@ -1,11 +1,11 @@
 package io.raftlog.broker;
 
+import com.google.protobuf.Empty;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.leadership.LeaderBalancer;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.leadership.RefusalHandover;
-import io.raftlog.broker.cluster.liveness.PeerHealth;
 import io.raftlog.broker.cluster.placement.HostedMetadataReplica;
 import io.raftlog.broker.cluster.placement.LevelRaiser;
 import io.raftlog.broker.cluster.placement.MetadataReplica;
@@ -24,6 +24,8 @@ import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.partition.LocalPartition;
+import io.raftlog.peer.v1.Ping;
+import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import java.time.Duration;
 import java.util.Optional;
@@ -41,6 +43,7 @@ final class BackgroundTasks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundTasks.class);
     private static final Duration RECONCILE_INTERVAL = Duration.ofSeconds(10);
     private static final Duration LEVEL_CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration RECONCILE_BACKOFF = Duration.ofSeconds(1);
 
     private final LatestMetadata images;
@@ -102,7 +105,7 @@ final class BackgroundTasks implements AutoCloseable {
         MetadataVoters voters = new MetadataVoters(
                 nodeId, metadataGroupId, config.foundingNodes(), groups, consensus.reports()::report, transfer);
         this.votersTask = new PeriodicTask("metadata-voters", () -> voters.run(images.latest()));
-        RaftPortCheck ports = ports(config, consensus);
+        RaftPortCheck ports = ports(node, consensus);
         node.notices().add(ports::notices);
         this.portCheckTask = new PeriodicTask("raft-ports", ports::run);
         this.noticeLogTask = new PeriodicTask("notices", new NoticeLog(node.notices()::all)::run);
@@ -117,17 +120,24 @@ final class BackgroundTasks implements AutoCloseable {
         this.moverTask = new PeriodicTask("replica-mover", () -> mover.run(images.latest()));
     }
 
-    private RaftPortCheck ports(NodeConfig config, Consensus consensus) {
-        return new RaftPortCheck(
+    private RaftPortCheck ports(NodeContext node, Consensus consensus) {
+        NodeConfig config = node.config();
+        PeerPort port = consensus.host().peers().port();
+        Ping ping = Ping.newBuilder().setNodeId(config.nodeId()).build();
+        var check = new RaftPortCheck(
                 new RaftMember(config.nodeId(), config.addresses().raftAdvertised()),
                 config.addresses().raftListen(),
                 () -> consensus.metadata().members().stream()
                         .filter(member -> member.nodeId() != config.nodeId())
                         .toList(),
                 registration.outcome()::isDone,
-                other -> consensus.liveness().peers().stream()
-                        .anyMatch(peer -> peer.nodeId() == other && peer.state() == PeerHealth.State.HEARD),
-                other -> consensus.host().peers().unreachable(other, movedTo(other)));
+                other -> consensus.host().peers().unreachable(other, movedTo(other)),
+                other -> port.call(other, RaftPortCheck.PING, ping, PING_TIMEOUT));
+        node.resources().add(port.serveCalls(RaftPortCheck.PING, request -> {
+            check.onPing(request.getNodeId());
+            return CompletableFuture.completedFuture(Empty.getDefaultInstance());
+        }));
+        return check;
     }
 
     /**

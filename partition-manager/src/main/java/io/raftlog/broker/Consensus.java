@@ -8,32 +8,36 @@ import io.raftlog.broker.cluster.leadership.HostReplicas;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
+import io.raftlog.broker.cluster.liveness.RaftPortLinks;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.cluster.placement.MembershipReports;
 import io.raftlog.broker.cluster.placement.MetadataVoterStatus;
 import io.raftlog.broker.cluster.placement.QuarantinedReplicas;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.broker.listener.peer.GrpcPeers;
 import io.raftlog.broker.storage.DataDirectory;
+import io.raftlog.broker.storage.SeedReceiver;
+import io.raftlog.broker.storage.SeedSender;
 import io.raftlog.format.Format;
+import io.raftlog.log.Throttle;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataLeadership;
-import io.raftlog.metadata.MetadataMembers;
 import io.raftlog.metadata.MetadataSnapshotFile;
 import io.raftlog.metadata.MetadataStateMachine;
-import io.raftlog.metadata.RegisteredNode;
-import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.seed.SeedOffers;
+import io.raftlog.partition.seed.SeedUnavailableException;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The middle layer of a node: its Raft groups, including the metadata group, and the failure detector.
@@ -60,16 +64,10 @@ record Consensus(
         NodeConfig config = node.config();
         LatestMetadata images = node.images();
         UUID metadataGroupId = HostedMetadataGroup.groupIdOf(config.clusterId());
-        RaftHost host = node.resources().add(startRaft(node, storage, metadataGroupId, leadership));
-        storage.replicas().serveAllBut(host.quarantined().keySet());
+        RaftHost host = startRaft(node, storage, metadataGroupId, leadership);
         MetadataFreshness freshness =
                 new MetadataFreshness(() -> images.latest().version(), System::nanoTime);
-        GrpcPeers peers = new GrpcPeers(
-                config.clusterId(),
-                config.nodeId(),
-                config.addresses().routes(),
-                node.threads().timer());
-        Liveness liveness = watchPeers(node, host, peers, metadataGroupId, freshness);
+        Liveness liveness = watchPeers(node, host, metadataGroupId, freshness);
         RaftGroups groups = new HostGroups(
                 host, config.addresses().raftAdvertised(), id -> id != config.nodeId() && liveness.mayLead(id));
         QuarantinedReplicas quarantined = new QuarantinedReplicas(
@@ -91,18 +89,20 @@ record Consensus(
                 new QuorumHandler(
                         () -> groups.status(metadataGroupId),
                         () -> groups.membership(metadataGroupId),
-                        peers::describeQuorum));
+                        host.peers().port()));
     }
 
     private static Liveness watchPeers(
-            NodeContext node, RaftHost host, GrpcPeers peers, UUID metadataGroupId, MetadataFreshness freshness) {
+            NodeContext node, RaftHost host, UUID metadataGroupId, MetadataFreshness freshness) {
+        PeerPort port = host.peers().port();
         NodeConfig config = node.config();
         Liveness liveness = node.resources()
                 .add(new Liveness(
                         config.nodeId(),
                         config.timing().liveness(),
                         new HostReplicas(host, metadataGroupId),
-                        peers,
+                        new RaftPortLinks(
+                                port, config.clusterId(), config.timing().liveness()),
                         node.clock(),
                         freshness));
         node.monitoring()
@@ -112,25 +112,21 @@ record Consensus(
                                 .find(partition)
                                 .filter(former -> liveness.suspects(former.nodeId()))
                                 .isPresent()));
-        // Raft's transport notices a dead process earlier than the heartbeat stream does.
-        host.peers().onUnreachable(gone -> liveness.refused(gone, "its process has ended"));
-        node.images().listen(image -> liveness.watch(addresses(image)));
-        liveness.watch(addresses(node.images().latest()));
+        Consumer<MetadataImage> watch = image -> {
+            image.nodes().forEach((id, known) -> port.addNode(new RaftMember(id, known.raftAddress())));
+            liveness.watch(image.nodes().keySet());
+        };
+        node.images().listen(watch);
+        watch.accept(node.images().latest());
         return liveness;
-    }
-
-    private static Map<Integer, NodeAddress> addresses(MetadataImage image) {
-        return image.nodes().values().stream()
-                .collect(Collectors.toMap(RegisteredNode::nodeId, RegisteredNode::clientAddress));
     }
 
     private static RaftHost startRaft(
             NodeContext node, Storage storage, UUID metadataGroupId, MetadataLeadership leadership)
             throws NodeStartException {
         NodeConfig config = node.config();
-        var started = new CompletableFuture<RaftHost>();
-        MetadataMembers members =
-                nodeId -> started.thenCompose(raft -> raft.fetchState(metadataGroupId, nodeId, MetadataGroup.TIMEOUT));
+        // The state machine is replaced if this node's replica of the metadata is rebuilt.
+        var metadata = new AtomicReference<@Nullable MetadataStateMachine>();
         RaftHost host = Listeners.raft(
                 new RaftHost.Config(
                         config.nodeId(),
@@ -141,19 +137,45 @@ record Consensus(
                         storage.failStop(),
                         config.storage().raftLog(),
                         () -> node.images().latest().level()),
-                groupId -> groupId.equals(metadataGroupId)
-                        ? openMetadata(storage.directory(), node.images(), members, leadership)
-                        : storage.replicas().open(PartitionId.fromUuid(groupId)));
+                groupId -> {
+                    if (!groupId.equals(metadataGroupId)) {
+                        return storage.replicas().open(PartitionId.fromUuid(groupId));
+                    }
+                    MetadataStateMachine opened = openMetadata(node, storage.directory(), groupId, leadership);
+                    metadata.set(opened);
+                    return opened;
+                });
+        node.resources().add(host);
         host.prefer(metadataGroupId);
-        started.complete(host);
+        storage.replicas().serveAllBut(host.quarantined().keySet());
+        node.peerPort().complete(host.peers().port());
+        serveSeeds(node, host.peers().port(), storage.replicas(), (groupId, atLeastIndex) -> {
+            MetadataStateMachine machine = metadata.get();
+            if (machine == null
+                    || !groupId.equals(metadataGroupId)
+                    || host.status(groupId).isEmpty()) {
+                throw new SeedUnavailableException("this node has no replica of group " + groupId);
+            }
+            return machine.offerSeed(atLeastIndex);
+        });
         return host;
     }
 
+    private static void serveSeeds(NodeContext node, PeerPort port, SeedOffers partitions, SeedOffers metadata) {
+        var throttle = new Throttle(node.config().limits().seedBytesPerSecond());
+        node.resources().add(port.serveStreams(SeedSender.PARTITIONS, new SeedSender(partitions, throttle)));
+        node.resources().add(port.serveStreams(SeedSender.METADATA, new SeedSender(metadata, bytes -> true)));
+    }
+
     private static MetadataStateMachine openMetadata(
-            DataDirectory directory, LatestMetadata images, MetadataMembers members, MetadataLeadership leadership) {
+            NodeContext node, DataDirectory directory, UUID groupId, MetadataLeadership leadership) {
         try {
             return MetadataStateMachine.restore(
-                    images, new MetadataSnapshotFile(new LocalDisk(), directory.metadata()), members, leadership);
+                    groupId,
+                    node.images(),
+                    new MetadataSnapshotFile(new LocalDisk(), directory.metadata()),
+                    new SeedReceiver(node.peerPort(), SeedSender.METADATA),
+                    leadership);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot open the metadata in " + directory.metadata(), e);
         }

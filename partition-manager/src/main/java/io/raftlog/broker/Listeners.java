@@ -11,8 +11,6 @@ import io.raftlog.broker.listener.grpc.GrpcListener;
 import io.raftlog.broker.listener.http.HttpListener;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
 import io.raftlog.broker.listener.kafka.KafkaListener;
-import io.raftlog.broker.listener.peer.PeerService;
-import io.raftlog.broker.listener.peer.SeedService;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.format.NewerCommandException;
@@ -66,8 +64,7 @@ final class Listeners {
         }
     }
 
-    static GrpcListener clients(
-            NodeConfig config, Api api, Handlers handlers, NodeThreads threads, PeerService peers, SeedService seeds)
+    static GrpcListener clients(NodeConfig config, Api api, Handlers handlers, NodeThreads threads)
             throws NodeStartException {
         NodeAddress listen = config.addresses().listen();
         requireKnownHost(listen, ConfigKeys.LISTEN);
@@ -76,8 +73,6 @@ final class Listeners {
                     listen,
                     config.clusterId(),
                     new ClientServices(api, handlers, IN_FLIGHT_BYTES_PER_STREAM),
-                    peers,
-                    seeds,
                     threads.requests());
         } catch (IOException | RuntimeException e) {
             throw refusal("the client port", listen, ConfigKeys.LISTEN, e);

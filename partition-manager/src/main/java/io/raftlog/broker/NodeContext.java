@@ -7,8 +7,10 @@ import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.metadata.LatestMetadata;
+import io.raftlog.raft.PeerPort;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The objects that all layers of a node share.
@@ -17,7 +19,8 @@ import java.util.Optional;
  *
  * @param images this node's copy of the metadata
  * @param clock the cluster time
- * @param notices collects the warnings that are reported in the node's status
+ * @param notices the sources of the notices in the node's status
+ * @param peerPort completes when the Raft server has started
  * @param monitoring empty without an HTTP listener
  * @param resources closed with the node, in reverse order
  */
@@ -27,6 +30,7 @@ record NodeContext(
         ClusterClock clock,
         NodeNotices notices,
         NodeThreads threads,
+        CompletableFuture<PeerPort> peerPort,
         Optional<Monitoring> monitoring,
         Resources resources) {
     static NodeContext create(NodeConfig config, Resources resources) throws NodeStartException {
@@ -36,7 +40,14 @@ record NodeContext(
         NodeNotices notices = new NodeNotices();
         notices.add(() -> NodeNotices.clockSkew(config.nodeId(), clock));
         return new NodeContext(
-                config, images, clock, notices, resources.add(NodeThreads.start()), monitoring, resources);
+                config,
+                images,
+                clock,
+                notices,
+                resources.add(NodeThreads.start()),
+                new CompletableFuture<>(),
+                monitoring,
+                resources);
     }
 
     NodeMeter meter() {

@@ -1,8 +1,11 @@
 package io.raftlog.broker;
 
+import com.google.protobuf.Empty;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.peer.v1.Ping;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,10 +13,12 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.IntPredicate;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,16 +35,26 @@ final class RaftPortCheck {
     /** A single failed check is tolerated, because the node may be starting or briefly overloaded. */
     private static final int MIN_FAILURES = 2;
 
+    /** The number of checks after a node's last ping for which it counts as running. Nodes check at different rates. */
+    private static final int PING_VALID_CHECKS = 3;
+
+    /** Each node pings the nodes that it reaches, so that they can distinguish a blocked port from a stopped node. */
+    static final PeerPort.Method<Ping, Empty> PING = new PeerPort.Method<>("ping", Ping.parser(), Empty.parser());
+
     private final RaftMember self;
     private final NodeAddress listen;
     private final Supplier<Collection<RaftMember>> nodes;
     private final BooleanSupplier admitted;
-    private final IntPredicate isRunning;
     private final Function<RaftMember, Optional<String>> probe;
-    /** The last connection failure of each unreachable node, by node id. */
+    private final IntConsumer ping;
+    /** Why a node's port is unreachable, by node. */
     private final Map<Integer, Failure> failures = new ConcurrentSkipListMap<>();
 
-    private record Failure(NodeAddress address, String reason, int attempts) {
+    /** The unreachable nodes that have sent a ping since their last check began. */
+    private final Set<Integer> pinged = ConcurrentHashMap.newKeySet();
+
+    /** @param runningChecks the number of further checks for which the node counts as running */
+    private record Failure(NodeAddress address, String reason, int attempts, int runningChecks) {
         @Override
         public String toString() {
             return address + " (" + reason + ")";
@@ -50,21 +65,21 @@ final class RaftPortCheck {
      * @param listen where this node listens
      * @param nodes the other nodes, with the addresses of their Raft ports
      * @param admitted whether the cluster has accepted this node; until then, a majority of the nodes may still be down
-     * @param isRunning tests whether a node is running, judging by its heartbeats, which use its client port
      * @param probe returns why a node's Raft port is unreachable; empty if it is reachable
+     * @param ping sends a {@link #PING} to a node without blocking
      */
     RaftPortCheck(
             RaftMember self,
             NodeAddress listen,
             Supplier<Collection<RaftMember>> nodes,
             BooleanSupplier admitted,
-            IntPredicate isRunning,
-            Function<RaftMember, Optional<String>> probe) {
+            Function<RaftMember, Optional<String>> probe,
+            IntConsumer ping) {
         this.self = self;
         this.listen = listen;
         this.nodes = nodes;
         this.admitted = admitted;
-        this.isRunning = isRunning;
+        this.ping = ping;
         this.probe = probe;
     }
 
@@ -78,13 +93,27 @@ final class RaftPortCheck {
     }
 
     private void check(RaftMember node) {
-        probe.apply(node)
-                .ifPresentOrElse(
-                        reason -> failures.merge(
-                                node.nodeId(),
-                                new Failure(node.address(), reason, 1),
-                                (before, now) -> new Failure(now.address, now.reason, before.attempts + 1)),
-                        () -> failures.remove(node.nodeId()));
+        int id = node.nodeId();
+        // Count only pings from before the probe. A node that starts during the probe was not running when it failed.
+        boolean wasRunning = pinged.remove(id);
+        Optional<String> reason = probe.apply(node);
+        if (reason.isPresent()) {
+            Failure before = failures.getOrDefault(id, new Failure(node.address(), "", 0, 0));
+            int runningChecks = wasRunning && before.attempts > 0 ? PING_VALID_CHECKS : before.runningChecks - 1;
+            failures.put(id, new Failure(node.address(), reason.get(), before.attempts + 1, runningChecks));
+        } else {
+            failures.remove(id);
+            if (isOther(id)) {
+                ping.accept(id);
+            }
+        }
+    }
+
+    /** Records a {@link #PING} from another node. */
+    void onPing(int nodeId) {
+        if (failures.containsKey(nodeId)) {
+            pinged.add(nodeId);
+        }
     }
 
     List<StatusNotice> notices() {
@@ -111,7 +140,7 @@ final class RaftPortCheck {
     }
 
     private Stream<StatusNotice> unreachableButRunning() {
-        return others().filter(each -> isRunning.test(each.getKey()))
+        return others().filter(each -> each.getValue().runningChecks > 0)
                 .map(each -> notice(
                         "node " + each.getKey() + " runs, but node " + self.nodeId()
                                 + " cannot connect to its Raft port at " + each.getValue(),

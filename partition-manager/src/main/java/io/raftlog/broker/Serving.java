@@ -9,6 +9,7 @@ import io.raftlog.broker.api.FetchHandler;
 import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.LeaderHandler;
+import io.raftlog.broker.api.LeaderQueryHandler;
 import io.raftlog.broker.api.ListOffsetsHandler;
 import io.raftlog.broker.api.MembershipHandler;
 import io.raftlog.broker.api.MetadataHandler;
@@ -25,7 +26,9 @@ import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.PartitionLeaders;
 import io.raftlog.broker.cluster.ProducerIds;
+import io.raftlog.broker.cluster.liveness.HeartbeatSender;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
+import io.raftlog.broker.cluster.liveness.RaftPortLinks;
 import io.raftlog.broker.cluster.liveness.ReportedLeaders;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
@@ -33,8 +36,6 @@ import io.raftlog.broker.group.hosted.HostedGroups;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
 import io.raftlog.broker.listener.kafka.KafkaListener;
-import io.raftlog.broker.listener.peer.GrpcLeaderQueries;
-import io.raftlog.broker.listener.peer.PeerService;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.storage.LocalPartitions;
@@ -49,6 +50,7 @@ import io.raftlog.format.Format;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
+import io.raftlog.raft.PeerPort;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -105,6 +107,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 new TransactionGate(node.images(), commands, threads.timer(), threads.requests(), node.clock());
         var shared = new Shared(
                 new Api(Authorizer.ALLOW_ALL, gate, node.meter()),
+                gate,
                 readiness,
                 metadata,
                 leaders,
@@ -112,35 +115,13 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 commands,
                 transactionGate);
         Handlers handlers = handlers(node, storage, consensus, logs, shared);
-        // Start the Kafka listener first: peer heartbeats carry its address, which is known only after binding if the
-        // configured port is 0.
         Optional<NodeAddress> kafkaAddress = config.kafka().isEmpty()
                 ? Optional.empty()
                 : Optional.of(startKafka(config.kafka().get(), node, consensus, handlers, shared));
-        long incarnation = incarnation();
-        PeerService peers = node.resources()
-                .add(new PeerService(
-                        new PeerService.Identity(config.clusterId(), config.nodeId()),
-                        config.timing().liveness().heartbeatInterval(),
-                        () -> new PeerLinks.Beat(
-                                incarnation,
-                                storage.space().low() || gate.refusal().isPresent(),
-                                node.clock().ownMillis(),
-                                consensus.freshness().ownVersion(),
-                                leaderships(storage.replicas()),
-                                kafkaAddress,
-                                Format.NEWEST_LEVEL),
-                        consensus.liveness()::handlePreVote,
-                        consensus.quorum()::local));
         NodeAddress bound = node.resources()
-                .add(Listeners.clients(
-                        config,
-                        shared.api(),
-                        handlers,
-                        threads,
-                        peers,
-                        storage.seeds().of(storage.replicas(), config.limits().seedBytesPerSecond())))
+                .add(Listeners.clients(config, shared.api(), handlers, threads))
                 .address();
+        servePeers(node, storage, consensus, gate, kafkaAddress);
         NodeAddress address = config.addresses().advertised().orElse(bound);
         LOG.info(
                 "node {} serves clients at {} (bound to {}) and nodes at {}",
@@ -152,9 +133,37 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         return new Serving(gate, readiness, address, kafkaAddress);
     }
 
+    /** Starts sending heartbeats. Other nodes then redirect clients here, so the listeners must be open. */
+    private static void servePeers(
+            NodeContext node,
+            Storage storage,
+            Consensus consensus,
+            ServingGate gate,
+            Optional<NodeAddress> kafkaAddress) {
+        NodeConfig config = node.config();
+        PeerPort port = consensus.host().peers().port();
+        long incarnation = incarnation();
+        var heartbeats = new HeartbeatSender(
+                config.clusterId(),
+                config.timing().liveness().heartbeatInterval(),
+                () -> new PeerLinks.Beat(
+                        incarnation,
+                        storage.space().low() || gate.refusal().isPresent(),
+                        node.clock().ownMillis(),
+                        consensus.freshness().ownVersion(),
+                        leaderships(storage.replicas()),
+                        kafkaAddress,
+                        Format.NEWEST_LEVEL));
+        node.resources().add(consensus.quorum().serve());
+        node.resources()
+                .add(RaftPortLinks.servePreVotes(port, config.clusterId(), consensus.liveness()::handlePreVote));
+        node.resources().add(port.serveStreams(HeartbeatSender.METHOD, heartbeats));
+    }
+
     /** The dependencies that the handlers and the listeners share. */
     private record Shared(
             Api api,
+            ServingGate gate,
             NodeReadiness readiness,
             MetadataAccess metadata,
             PartitionLeaders leaders,
@@ -219,14 +228,15 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 config.transactions(),
                 producerIds::next,
                 node.clock());
-        GrpcLeaderQueries leaderQueries = node.resources()
-                .add(new GrpcLeaderQueries(
-                        config.nodeId(),
-                        node.images()::latest,
-                        config.addresses().routes(),
-                        listOffsets,
-                        fetch,
-                        threads.timer()));
+        var leaderQueries = new LeaderQueryHandler(
+                config.nodeId(),
+                node.images()::latest,
+                consensus.host().peers().port(),
+                listOffsets,
+                fetch,
+                threads.timer(),
+                threads.requests());
+        node.resources().add(leaderQueries.serve(shared.gate()));
         return new Handlers(
                 produce,
                 fetch,

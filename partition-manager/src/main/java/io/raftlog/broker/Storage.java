@@ -9,9 +9,14 @@ import io.raftlog.broker.storage.DiskSpaceGuard;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.NativeCodecs;
 import io.raftlog.broker.storage.OpenReplicas;
+import io.raftlog.broker.storage.SeedReceiver;
+import io.raftlog.broker.storage.SeedSender;
+import io.raftlog.common.DaemonThreads;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.raft.FailStop;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Function;
 
 /**
@@ -23,13 +28,9 @@ import java.util.function.Function;
  * @param failStop halts the node after a fatal error
  */
 record Storage(
-        DataDirectory directory,
-        HaltHistory halts,
-        FailStop failStop,
-        DiskSpaceGuard space,
-        NodeSeeds seeds,
-        OpenReplicas replicas) {
+        DataDirectory directory, HaltHistory halts, FailStop failStop, DiskSpaceGuard space, OpenReplicas replicas) {
     private static final int INDEX_INTERVAL_BYTES = 4 << 10;
+    private static final int MAX_SEED_DOWNLOADS = 2;
 
     /** Opens and locks the data directory. Replicas are opened later, together with their Raft groups. */
     static Storage open(NodeContext node, Function<HaltNotes, FailStop> halting) throws NodeStartException {
@@ -41,7 +42,9 @@ record Storage(
         node.notices().add(() -> codecs);
         DiskSpaceGuard space = DiskSpaceGuard.open(directory.root(), config.disk());
         node.notices().add(space::notices);
-        NodeSeeds seeds = node.resources().add(NodeSeeds.start());
+        ExecutorService downloads =
+                Executors.newFixedThreadPool(MAX_SEED_DOWNLOADS, DaemonThreads.numbered("raftlog-seeds"));
+        node.resources().add(downloads::shutdown);
         OpenReplicas replicas = new OpenReplicas(
                 directory,
                 new PartitionReplica.Settings(
@@ -49,8 +52,9 @@ record Storage(
                         INDEX_INTERVAL_BYTES,
                         config.limits().producersPerPartition()),
                 node.threads().commits(),
-                seeds.from(node.images(), config.addresses().routes(), space::spare),
+                new PartitionReplica.Seeds(
+                        new SeedReceiver(node.peerPort(), SeedSender.PARTITIONS), space::spare, downloads),
                 node.meter());
-        return new Storage(directory, halts, halting.apply(halts.notes()), space, seeds, replicas);
+        return new Storage(directory, halts, halting.apply(halts.notes()), space, replicas);
     }
 }

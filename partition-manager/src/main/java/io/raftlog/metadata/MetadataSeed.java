@@ -1,59 +1,75 @@
 package io.raftlog.metadata;
 
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.partition.seed.ReplicaSeeding;
+import io.raftlog.partition.seed.SeedFile;
+import io.raftlog.partition.seed.SeedManifest;
+import io.raftlog.partition.seed.SeedRejectedException;
+import io.raftlog.partition.seed.SeedSource;
+import io.raftlog.raft.EntryPosition;
+import java.io.Closeable;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
 
 /**
- * Fetches the whole metadata state from another member.
+ * Downloads the metadata from another member, as a seed whose only file is a snapshot. Unlike a partition's seed, it
+ * neither waits for a download thread nor checks the disk reserve, because the node cannot work without the metadata.
  *
  * <p>Thread-safe.
  */
-final class MetadataSeed {
-    private static final Logger LOG = LoggerFactory.getLogger(MetadataSeed.class);
+final class MetadataSeed implements Closeable {
+    private final MetadataSnapshotFile file;
+    private final ReplicaSeeding seeding;
 
-    private final MetadataMembers members;
-    private boolean inFlight;
-    private @Nullable MetadataSnapshot received;
-
-    MetadataSeed(MetadataMembers members) {
-        this.members = members;
+    MetadataSeed(UUID groupId, MetadataSnapshotFile file, SeedSource source) {
+        this.file = file;
+        this.seeding = new ReplicaSeeding(
+                groupId,
+                file.path(),
+                source,
+                () -> Long.MAX_VALUE,
+                download -> DaemonThreads.start("raftlog-metadata-seed", download),
+                MetadataSeed::check);
     }
 
-    /**
-     * Returns the received state if it includes the entry at {@code atLeastIndex}. Otherwise requests the state from
-     * the leader, unless a request is in flight.
-     */
-    synchronized Optional<MetadataSnapshot> ready(int leaderId, long atLeastIndex) {
-        if (received != null && received.applied().index() >= atLeastIndex) {
-            return Optional.of(received);
-        }
-        if (!inFlight) {
-            inFlight = true;
-            members.stateOf(leaderId).whenComplete((state, failure) -> {
-                if (failure == null) {
-                    onResponse(leaderId, state);
-                } else {
-                    onFailure(leaderId, failure);
-                }
-            });
-        }
-        return Optional.empty();
+    /** See {@link ReplicaSeeding#ready}. */
+    Optional<EntryPosition> ready(List<Integer> nodeIds, long atLeastIndex) {
+        return seeding.ready(nodeIds, atLeastIndex);
     }
 
-    private synchronized void onResponse(int leaderId, Optional<ByteBuffer> state) {
-        inFlight = false;
+    /** Durably replaces this node's snapshot with the complete seed, and returns the new snapshot. */
+    MetadataSnapshot install() throws IOException {
+        MetadataSnapshot snapshot = read(seeding.incoming());
+        file.writeSeed(snapshot);
+        seeding.discard();
+        return snapshot;
+    }
+
+    private static void check(Path received, SeedManifest manifest, BooleanSupplier wanted) throws IOException {
+        EntryPosition applied = read(received).applied();
+        if (!applied.equals(manifest.position())) {
+            throw new SeedRejectedException(
+                    "the snapshot ends with " + applied + ", but the manifest names " + manifest.position());
+        }
+    }
+
+    private static MetadataSnapshot read(Path received) throws IOException {
         try {
-            received = state.map(MetadataSnapshotCodec::decode).orElse(null);
+            return MetadataSnapshotCodec.decode(
+                    ByteBuffer.wrap(Files.readAllBytes(received.resolve(SeedFile.CHECKPOINT))));
         } catch (IllegalArgumentException e) {
-            LOG.warn("node {} sent an invalid copy of the metadata", leaderId, e);
+            throw new SeedRejectedException("invalid snapshot in " + received + ": " + e.getMessage(), e);
         }
     }
 
-    private synchronized void onFailure(int leaderId, Throwable failure) {
-        inFlight = false;
-        LOG.info("cannot get the metadata from node {}: {}", leaderId, failure.toString());
+    @Override
+    public void close() throws IOException {
+        seeding.close();
     }
 }

@@ -35,10 +35,11 @@ public final class MetadataSnapshotFile {
         return directory;
     }
 
-    /**
-     * Replaces the snapshot atomically and durably. After a failure, the file contains either the old or the new
-     * snapshot.
-     */
+    Path path() {
+        return file.path();
+    }
+
+    /** Replaces the snapshot, durably. After a failure the file has either the old or the new one. */
     void write(MetadataSnapshot snapshot) throws IOException {
         file.write(Format.METADATA_SNAPSHOT.at(snapshot.image().level()), MetadataSnapshotCodec.encode(snapshot));
     }

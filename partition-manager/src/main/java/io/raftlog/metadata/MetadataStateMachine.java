@@ -1,5 +1,8 @@
 package io.raftlog.metadata;
 
+import io.raftlog.partition.seed.SeedContent;
+import io.raftlog.partition.seed.SeedSource;
+import io.raftlog.partition.seed.SeedUnavailableException;
 import io.raftlog.raft.Checkpoint;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.RaftGroupHandle;
@@ -11,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,9 +36,6 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     // entry that it includes.
     private MetadataState state;
     private @Nullable EntryPosition applied;
-    /** A snapshot that was received from another member and is not installed yet; guarded by {@code this}. */
-    private @Nullable MetadataSnapshot received;
-
     /** Creates a state machine without snapshots, whose state is rebuilt from the Raft log. */
     public MetadataStateMachine(LatestMetadata images) {
         this(images, null, null, Optional.empty(), MetadataLeadership.NONE);
@@ -58,19 +59,19 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     /**
      * Starts from the latest snapshot, if there is one.
      *
-     * @param members the source of a full snapshot, in case the leader has purged entries that this replica lacks
+     * @param seeds provides the whole state if the leader has purged entries that this replica lacks
+     * @param leadership notified when this replica becomes and ceases to be the leader
      */
     public static MetadataStateMachine restore(
-            LatestMetadata images, MetadataSnapshotFile file, MetadataMembers members) throws IOException {
-        return restore(images, file, members, MetadataLeadership.NONE);
-    }
-
-    /** @param leadership notified when this replica becomes and ceases to be the leader */
-    public static MetadataStateMachine restore(
-            LatestMetadata images, MetadataSnapshotFile file, MetadataMembers members, MetadataLeadership leadership)
+            UUID groupId,
+            LatestMetadata images,
+            MetadataSnapshotFile file,
+            SeedSource seeds,
+            MetadataLeadership leadership)
             throws IOException {
         Optional<MetadataSnapshot> snapshot = file.read();
-        var machine = new MetadataStateMachine(images, file, new MetadataSeed(members), snapshot, leadership);
+        var machine =
+                new MetadataStateMachine(images, file, new MetadataSeed(groupId, file, seeds), snapshot, leadership);
         machine.seeded = snapshot.isPresent() && file.seededUpTo().equals(snapshot.map(MetadataSnapshot::applied));
         return machine;
     }
@@ -133,11 +134,17 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         return applied != null && position.index() <= applied.index();
     }
 
-    /** The whole state, encoded as a snapshot. */
-    @Override
-    public Optional<ByteBuffer> stateBytes() {
-        // Encode outside the lock, so that a large group log does not block the apply thread.
-        return snapshot().map(MetadataSnapshotCodec::encode);
+    /**
+     * Returns the current state as a seed for another member.
+     *
+     * @throws SeedUnavailableException if the entry at {@code atLeastIndex} has not been applied yet
+     */
+    public SeedContent offerSeed(long atLeastIndex) throws SeedUnavailableException {
+        MetadataSnapshot snapshot = snapshot()
+                .filter(current -> current.applied().index() >= atLeastIndex)
+                .orElseThrow(() -> new SeedUnavailableException("entry " + atLeastIndex + " has not been applied yet"));
+        // Encode outside the lock, because the group log may be large.
+        return SeedContent.ofCheckpoint(snapshot.applied(), MetadataSnapshotCodec.encode(snapshot));
     }
 
     private synchronized Optional<MetadataSnapshot> snapshot() {
@@ -152,20 +159,16 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     }
 
     @Override
-    public synchronized Optional<EntryPosition> seed(List<Integer> nodeIds, long atLeastIndex) {
-        received =
-                seed == null ? null : seed.ready(nodeIds.get(0), atLeastIndex).orElse(null);
-        return Optional.ofNullable(received).map(MetadataSnapshot::applied);
+    public Optional<EntryPosition> seed(List<Integer> nodeIds, long atLeastIndex) {
+        return seed == null ? Optional.empty() : seed.ready(nodeIds, atLeastIndex);
     }
 
     @Override
     public synchronized void installSeed() {
-        MetadataSnapshot installed = received;
-        if (installed == null || file == null) {
-            throw new IllegalStateException("there is no received snapshot to install");
-        }
+        MetadataSnapshot installed;
         try {
-            file.writeSeed(installed);
+            installed = Objects.requireNonNull(seed, "this state machine has no snapshots")
+                    .install();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -173,7 +176,6 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         applied = installed.applied();
         restored = Optional.of(installed.applied());
         seeded = true;
-        received = null;
         images.publish(installed.image());
         images.publish(state.transactions());
     }
@@ -204,6 +206,13 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     @Override
     public void closed() {
         leadership.ended();
+        if (seed != null) {
+            try {
+                seed.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
     }
 
     private synchronized GroupLogImage groupLogImage() {

@@ -26,14 +26,9 @@ import io.raftlog.protocol.v1.GroupsGrpc;
 import io.raftlog.protocol.v1.ListOffsetsPartition;
 import io.raftlog.protocol.v1.ListOffsetsRequest;
 import io.raftlog.protocol.v1.OffsetToCommit;
-import io.raftlog.protocol.v1.OpenSeed;
 import io.raftlog.protocol.v1.OwnedPartitions;
 import io.raftlog.protocol.v1.PartitionId;
-import io.raftlog.protocol.v1.PeerGrpc;
 import io.raftlog.protocol.v1.ProduceRequest;
-import io.raftlog.protocol.v1.SeedRequest;
-import io.raftlog.protocol.v1.SeedResponse;
-import io.raftlog.protocol.v1.SeedsGrpc;
 import io.raftlog.protocol.v1.Subscription;
 import io.raftlog.tier.Slow;
 import java.io.ByteArrayOutputStream;
@@ -145,17 +140,11 @@ class GreedyCallersTest extends AttackedNode {
     @Test
     void aMalformedStreamMessageIsAnInvalidArgument() {
         for (byte[] garbage : List.of(new byte[] {10, -1, -1, -1, -1, 7}, new byte[] {-1}, new byte[] {11, 11, 11})) {
-            for (String method : List.of(
-                    BrokerGrpc.getProduceMethod().getFullMethodName(),
-                    SeedsGrpc.getSeedMethod().getFullMethodName(),
-                    PeerGrpc.getWatchMethod().getFullMethodName())) {
-                assertThatThrownBy(() -> stream(method, garbage))
-                        .as(method)
-                        .isInstanceOfSatisfying(
-                                StatusRuntimeException.class,
-                                refused -> assertThat(refused.getStatus().getCode())
-                                        .isEqualTo(Status.Code.INVALID_ARGUMENT));
-            }
+            assertThatThrownBy(() -> stream(BrokerGrpc.getProduceMethod().getFullMethodName(), garbage))
+                    .isInstanceOfSatisfying(
+                            StatusRuntimeException.class,
+                            refused ->
+                                    assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT));
         }
     }
 
@@ -170,30 +159,7 @@ class GreedyCallersTest extends AttackedNode {
     }
 
     @Test
-    void aRefusedSeedStreamIsClosedOnce() {
-        byte[] request = SeedRequest.newBuilder()
-                .setOpen(OpenSeed.newBuilder().setGroupId(ByteString.copyFrom(new byte[16])))
-                .build()
-                .toByteArray();
-        for (int i = 0; i < 50; i++) {
-            List<byte[]> responses = new ArrayList<>();
-            ClientCalls.blockingServerStreamingCall(
-                            channel,
-                            AnyMethod.of(
-                                    SeedsGrpc.getSeedMethod().getFullMethodName(),
-                                    MethodDescriptor.MethodType.SERVER_STREAMING),
-                            CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS),
-                            request)
-                    .forEachRemaining(responses::add);
-            assertThat(responses)
-                    .allSatisfy(response -> assertThat(
-                                    SeedResponse.parseFrom(response).hasError())
-                            .isTrue());
-        }
-    }
-
-    @Test
-    void streamsAboveThePerConnectionLimitAreRefused() throws Exception {
+    void moreStreamsThanAConnectionMayHaveAreRefused() throws Exception {
         try (RawHttp2 many = RawHttp2.connect(port, 1 << 20)) {
             for (int stream = 0; stream < MANY_STREAMS; stream++) {
                 many.begin(1 + 2 * stream, "raftlog.v1.Broker/Produce");

@@ -20,8 +20,6 @@ import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GroupsGrpc;
-import io.raftlog.protocol.v1.PeerGrpc;
-import io.raftlog.protocol.v1.SeedsGrpc;
 import io.raftlog.tier.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -61,6 +59,44 @@ class HostileCallersTest extends AttackedNode {
             for (int each : List.of(port, raftPort)) {
                 send(each, bytes);
             }
+        }
+    }
+
+    /** The node responds to each frame or closes the connection, and logs no stack trace for it. */
+    @Test
+    void malformedCallsAndStreamsOnTheRaftPortFailQuietly() throws Exception {
+        byte call = 7;
+        byte stream = 11;
+        byte message = 12;
+        var random = new Random(3);
+        for (int i = 0; i < 30; i++) {
+            byte[] noise = new byte[i];
+            random.nextBytes(noise);
+            for (String method : List.of("pre-votes", "leader-queries", "describe-quorum", "ping", "unknown")) {
+                byte[] name = concat(new byte[] {(byte) method.length()}, method.getBytes(US_ASCII));
+                sendToRaftPort(raftFrame(call, concat(name, noise)), raftFrame(call, noise));
+            }
+            for (String method : List.of("heartbeats", "partition-seeds", "metadata-seeds", "unknown")) {
+                sendToRaftPort(raftFrame(stream, method.getBytes(US_ASCII)), raftFrame(message, noise));
+            }
+        }
+    }
+
+    private static byte[] raftFrame(byte kind, byte[] payload) {
+        return ByteBuffer.allocate(13 + payload.length)
+                .putInt(9 + payload.length)
+                .put(kind)
+                .putLong(1)
+                .put(payload)
+                .array();
+    }
+
+    private static void sendToRaftPort(byte[] first, byte[] second) throws IOException {
+        try (var socket = new Socket("127.0.0.1", raftPort)) {
+            socket.setSoTimeout(Math.toIntExact(TestCluster.TIMEOUT.toMillis()));
+            socket.getOutputStream().write(concat("RLRAFT\0\1".getBytes(US_ASCII), first, second));
+            socket.shutdownOutput();
+            assertThat(socket.getInputStream().readAllBytes()).isNotEmpty();
         }
     }
 
@@ -110,9 +146,7 @@ class HostileCallersTest extends AttackedNode {
         for (ServiceDescriptor service : List.of(
                 BrokerGrpc.getServiceDescriptor(),
                 ClusterGrpc.getServiceDescriptor(),
-                GroupsGrpc.getServiceDescriptor(),
-                PeerGrpc.getServiceDescriptor(),
-                SeedsGrpc.getServiceDescriptor())) {
+                GroupsGrpc.getServiceDescriptor())) {
             for (MethodDescriptor<?, ?> offered : service.getMethods()) {
                 if (offered.getType() == MethodDescriptor.MethodType.UNARY) {
                     for (byte[] request :

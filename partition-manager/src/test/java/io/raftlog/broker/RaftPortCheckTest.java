@@ -20,6 +20,7 @@ class RaftPortCheckTest {
     private final Map<Integer, String> unreachable = new HashMap<>();
     private final Set<Integer> running = new HashSet<>();
     private final List<RaftMember> others = new ArrayList<>(List.of(member(2), member(3)));
+    private final Set<Integer> pingsSent = new HashSet<>();
     private boolean admitted;
 
     private final RaftPortCheck check = new RaftPortCheck(
@@ -27,8 +28,8 @@ class RaftPortCheckTest {
             new NodeAddress("127.0.0.1", 9501),
             () -> others,
             () -> admitted,
-            running::contains,
-            node -> Optional.ofNullable(unreachable.get(node.nodeId())));
+            node -> Optional.ofNullable(unreachable.get(node.nodeId())),
+            pingsSent::add);
 
     @Test
     void aNodeThatOthersCannotReachNamesTheSetting() {
@@ -70,6 +71,29 @@ class RaftPortCheckTest {
     }
 
     @Test
+    void aBlockedNodeThatStopsIsNoLongerReported() {
+        admitted = true;
+        running.add(3);
+        unreachable.put(3, "Connect timed out");
+        assertThat(messages()).hasSize(1);
+        assertThat(pingsSent).containsExactly(2);
+
+        running.clear();
+
+        assertThat(messages()).as("a missed ping proves nothing").hasSize(1);
+        assertThat(messages()).isEmpty();
+    }
+
+    @Test
+    void aPingFromBeforeTheFirstFailureDoesNotCount() {
+        admitted = true;
+        check.onPing(3);
+        unreachable.put(3, "Connection refused");
+
+        assertThat(messages()).isEmpty();
+    }
+
+    @Test
     void oneFailedCheckIsNotReported() {
         unreachable.put(1, "Connect timed out");
         unreachable.put(2, "Connect timed out");
@@ -92,8 +116,10 @@ class RaftPortCheckTest {
     }
 
     private List<String> messages() {
-        check.run();
-        check.run();
+        for (int round = 0; round < 2; round++) {
+            running.forEach(check::onPing);
+            check.run();
+        }
         return check.notices().stream().map(StatusNotice::message).toList();
     }
 

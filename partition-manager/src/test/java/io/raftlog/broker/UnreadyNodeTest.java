@@ -4,20 +4,22 @@ import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
-import io.raftlog.protocol.v1.Heartbeat;
+import io.raftlog.broker.cluster.liveness.HeartbeatSender;
+import io.raftlog.broker.runtime.PeerPorts;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.peer.v1.Heartbeat;
+import io.raftlog.peer.v1.WatchRequest;
 import io.raftlog.protocol.v1.PartitionId;
-import io.raftlog.protocol.v1.PeerGrpc;
-import io.raftlog.protocol.v1.WatchRequest;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RaftMember;
 import io.raftlog.tier.Slow;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,8 +32,11 @@ class UnreadyNodeTest {
     private Path folder;
 
     @Test
-    void aNodeDoesNotBecomeLeaderUntilItIsReady() throws Exception {
-        try (TestCluster nodes = new TestCluster(folder, 3).start()) {
+    void itDoesNotBecomeALeaderUntilItIsReady() throws Exception {
+        try (TestCluster nodes = new TestCluster(folder, 3).start();
+                var observers = new PeerPorts(folder)) {
+            PeerPort port = observers.start(9);
+            port.addNode(new RaftMember(3, new NodeAddress("127.0.0.1", nodes.raftPort(3))));
             ByteString orders = nodes.createStable("orders", 3, Map.of());
             PartitionId preferring = TestClient.partition(orders, partitionPreferring(nodes, 3));
             eventually().until(() -> nodes.leaderOf(preferring) == 3);
@@ -48,13 +53,13 @@ class UnreadyNodeTest {
             for (int write = 0; write < WRITES; write++) {
                 nodes.append(preferring, "c");
             }
-            assertThat(heartbeatOf(unready).getTakesNoRecords()).isTrue();
+            assertThat(heartbeatOf(port, 3).getTakesNoRecords()).isTrue();
             assertThat(unready.ready()).isNotDone();
             assertThat(httpStatus(unready, "/health/live")).isEqualTo(200);
             assertThat(httpStatus(unready, "/health/ready")).isEqualTo(503);
 
             nodes.start();
-            assertThat(heartbeatOf(unready).getTakesNoRecords()).isFalse();
+            eventually().until(() -> !heartbeatOf(port, 3).getTakesNoRecords());
             assertThat(httpStatus(unready, "/health/ready")).isEqualTo(200);
             eventually().until(() -> nodes.leaderOf(preferring) == 3);
         }
@@ -67,22 +72,10 @@ class UnreadyNodeTest {
                 .statusCode();
     }
 
-    private static Heartbeat heartbeatOf(Node node) {
-        ManagedChannel channel = NettyChannelBuilder.forAddress(
-                        node.address().host(), node.address().port())
-                .usePlaintext()
-                .build();
-        try {
-            return PeerGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                    .watch(WatchRequest.newBuilder()
-                            .setClusterId("test")
-                            .setNodeId(1)
-                            .setWatchedId(node.nodeId())
-                            .build())
-                    .next();
-        } finally {
-            channel.shutdownNow();
+    private static Heartbeat heartbeatOf(PeerPort port, int nodeId) throws IOException {
+        try (var stream = port.open(nodeId, HeartbeatSender.METHOD, TestCluster.TIMEOUT)) {
+            stream.send(WatchRequest.newBuilder().setClusterId("test").build());
+            return stream.receive();
         }
     }
 

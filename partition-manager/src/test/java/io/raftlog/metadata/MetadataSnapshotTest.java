@@ -2,6 +2,7 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.raftlog.format.Format;
 import io.raftlog.log.disk.ChecksummedFile;
@@ -9,6 +10,12 @@ import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.partition.seed.SeedChunk;
+import io.raftlog.partition.seed.SeedContent;
+import io.raftlog.partition.seed.SeedManifest;
+import io.raftlog.partition.seed.SeedReader;
+import io.raftlog.partition.seed.SeedSource;
+import io.raftlog.partition.seed.SeedUnavailableException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.RaftGroupStatus;
@@ -16,7 +23,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,7 +35,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MetadataSnapshotTest {
-    private static final MetadataMembers NO_MEMBERS = nodeId -> new CompletableFuture<>();
+    private static final SeedSource NO_SOURCE = (nodeId, groupId, atLeastIndex) -> {
+        throw new SeedUnavailableException("the node is down");
+    };
 
     @TempDir
     Path directory;
@@ -79,13 +88,13 @@ class MetadataSnapshotTest {
 
     @Test
     void aMachineResumesFromItsSnapshot() throws IOException {
-        MetadataStateMachine machine = MetadataStateMachine.restore(new LatestMetadata(), file, NO_MEMBERS);
+        MetadataStateMachine machine = restore(new LatestMetadata(), NO_SOURCE);
         apply(machine, 5, MetadataFixture.registration(1, 9401));
         machine.passed(new EntryPosition(2, 6));
         machine.checkpoint().orElseThrow().write();
         LatestMetadata images = new LatestMetadata();
 
-        MetadataStateMachine restored = MetadataStateMachine.restore(images, file, NO_MEMBERS);
+        MetadataStateMachine restored = restore(images, NO_SOURCE);
         restored.opened(new NoGroup());
 
         assertThat(restored.restored()).contains(new EntryPosition(2, 6));
@@ -108,7 +117,7 @@ class MetadataSnapshotTest {
     void nothingIsPublishedBeforeThereWasASnapshot() throws IOException {
         LatestMetadata images = new LatestMetadata();
 
-        MetadataStateMachine machine = MetadataStateMachine.restore(images, file, NO_MEMBERS);
+        MetadataStateMachine machine = restore(images, NO_SOURCE);
         machine.opened(new NoGroup());
 
         assertThat(machine.restored()).isEmpty();
@@ -120,30 +129,59 @@ class MetadataSnapshotTest {
         MetadataStateMachine ahead = new MetadataStateMachine(new LatestMetadata());
         apply(ahead, 5, MetadataFixture.registration(1, 9401));
         apply(ahead, 6, MetadataFixture.registration(2, 9402));
-        var responses = new ArrayDeque<>(List.of(Optional.<ByteBuffer>empty(), ahead.stateBytes()));
+        assertThatThrownBy(() -> ahead.offerSeed(7)).isInstanceOf(SeedUnavailableException.class);
         LatestMetadata images = new LatestMetadata();
-        MetadataStateMachine lagging = MetadataStateMachine.restore(
-                images, file, nodeId -> CompletableFuture.completedFuture(responses.remove()));
+        // Node 2 sends an invalid snapshot, so the machine must try node 3.
+        MetadataStateMachine lagging = restore(
+                images,
+                (nodeId, groupId, index) -> session(
+                        nodeId == 2
+                                ? SeedContent.ofCheckpoint(new EntryPosition(2, 9), ByteBuffer.wrap(new byte[] {-1}))
+                                : ahead.offerSeed(index)));
 
-        assertThat(lagging.seed(List.of(2), 6)).isEmpty();
-        assertThat(lagging.seed(List.of(2), 6)).isEmpty();
-        assertThat(lagging.seed(List.of(2), 6)).contains(new EntryPosition(2, 6));
+        assertThat(await().atMost(Duration.ofSeconds(60))
+                        .until(() -> lagging.seed(List.of(2, 3), 6), Optional::isPresent))
+                .contains(new EntryPosition(2, 6));
         lagging.installSeed();
 
         assertThat(images.latest().nodes()).containsOnlyKeys(1, 2);
         assertThat(lagging.restored()).contains(new EntryPosition(2, 6));
+        assertThat(directory.resolve("snapshot.seed")).doesNotExist();
         // An entry that was in flight during the installation is not applied twice.
         apply(lagging, 6, MetadataFixture.registration(3, 9403));
         assertThat(images.latest().nodes()).containsOnlyKeys(1, 2);
         apply(lagging, 7, MetadataFixture.registration(3, 9403));
         assertThat(images.latest().nodes()).containsOnlyKeys(1, 2, 3);
-        assertThat(MetadataStateMachine.restore(new LatestMetadata(), file, NO_MEMBERS)
-                        .restoredFromSeed())
-                .isTrue();
+        assertThat(restore(new LatestMetadata(), NO_SOURCE).restoredFromSeed()).isTrue();
         lagging.checkpoint().orElseThrow().write();
-        assertThat(MetadataStateMachine.restore(new LatestMetadata(), file, NO_MEMBERS)
-                        .restoredFromSeed())
-                .isFalse();
+        assertThat(restore(new LatestMetadata(), NO_SOURCE).restoredFromSeed()).isFalse();
+    }
+
+    private MetadataStateMachine restore(LatestMetadata images, SeedSource seeds) throws IOException {
+        return MetadataStateMachine.restore(new UUID(1, 1), images, file, seeds, MetadataLeadership.NONE);
+    }
+
+    private static SeedSource.Session session(SeedContent content) {
+        var reader = new SeedReader(content);
+        return new SeedSource.Session() {
+            @Override
+            public SeedManifest manifest() {
+                return content.manifest();
+            }
+
+            @Override
+            public void request(String name, long heldBytes, int heldCrc) throws IOException {
+                reader.begin(name, heldBytes, heldCrc);
+            }
+
+            @Override
+            public SeedChunk next() throws IOException {
+                return reader.next();
+            }
+
+            @Override
+            public void close() {}
+        };
     }
 
     @Test
@@ -154,7 +192,7 @@ class MetadataSnapshotTest {
         bytes[bytes.length / 2] ^= 4;
         Files.write(path, bytes);
 
-        assertThatThrownBy(() -> MetadataStateMachine.restore(new LatestMetadata(), file, NO_MEMBERS))
+        assertThatThrownBy(() -> restore(new LatestMetadata(), NO_SOURCE))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(path.toString());
     }

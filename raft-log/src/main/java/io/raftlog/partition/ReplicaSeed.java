@@ -9,6 +9,7 @@ import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.seed.ReplicaSeeding;
 import io.raftlog.partition.seed.SeedManifest;
+import io.raftlog.partition.seed.SeedRejectedException;
 import io.raftlog.partition.seed.SeedUnavailableException;
 import io.raftlog.raft.EntryPosition;
 import java.io.Closeable;
@@ -67,6 +68,9 @@ final class ReplicaSeed implements Closeable {
      * read damaged data from its disk, and opening alone reads only headers.
      */
     private void check(Path received, SeedManifest manifest, BooleanSupplier wanted) throws IOException {
+        if (manifest.files().size() < 2) {
+            throw new SeedRejectedException("the seed of a partition needs at least one segment");
+        }
         PartitionCheckpoint checkpoint = checkpointIn(received);
         if (!checkpoint.applied().equals(manifest.position()) || checkpoint.nextOffset() != manifest.endOffset()) {
             throw new CorruptLogException(

@@ -1,6 +1,5 @@
 package io.raftlog.raft;
 
-import io.raftlog.raft.host.RaftHost;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
@@ -114,14 +113,6 @@ public interface ReplicatedStateMachine {
      */
     default boolean restoredFromSeed() {
         return false;
-    }
-
-    /**
-     * The state as bytes, for a replica that fetches it with {@link RaftHost#fetchState}. It is kept in memory while it
-     * is sent and must not exceed 1 GiB. Empty if the state machine does not support this.
-     */
-    default Optional<ByteBuffer> stateBytes() {
-        return Optional.empty();
     }
 
     /**

@@ -53,6 +53,7 @@ class ArchitectureRules {
             Map.entry("raft", "raft-log"),
             Map.entry("metadata", "partition-manager"),
             Map.entry("broker", "partition-manager"),
+            Map.entry("peer", "partition-manager"),
             Map.entry("history", "checker"),
             Map.entry("checker", "checker"),
             Map.entry("tools.cluster", "local"),
@@ -151,7 +152,6 @@ class ArchitectureRules {
                         "io.raftlog.broker.listener.grpc..",
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.broker.listener.network..",
-                        "io.raftlog.broker.listener.peer..",
                         "io.raftlog.client.routing..",
                         "io.raftlog.protocol.v1..")
                 .should()
@@ -198,10 +198,7 @@ class ArchitectureRules {
                 .check(PRODUCTION);
     }
 
-    /**
-     * Two exceptions are allowed. The {@code peer} listener serves other nodes, not clients. {@code KafkaGroups}
-     * handles Kafka's group messages directly, because the API layer must not depend on Kafka's types.
-     */
+    /** {@code KafkaGroups} is an exception: it handles Kafka's group messages, whose types the API must not use. */
     @Test
     void listenersUseOnlyTheApiAndValues() {
         DescribedPredicate<JavaClass> state = resideInAnyPackage(
@@ -215,8 +212,6 @@ class ArchitectureRules {
         noClasses()
                 .that()
                 .resideInAPackage("io.raftlog.broker.listener..")
-                .and()
-                .resideOutsideOfPackage("io.raftlog.broker.listener.peer..")
                 .should()
                 .dependOnClassesThat(state.or(simpleName("LocalPartition")).or(simpleName("LatestMetadata")))
                 .check(PRODUCTION);

@@ -172,7 +172,7 @@ public final class ConfigKeys {
                     "",
                     ConfigRules.routes(),
                     LOW,
-                    "Replaces addresses of other nodes, for the Raft port or the client port, by addresses that this"
+                    "Replaces the Raft addresses of other nodes with addresses that this"
                             + " node connects to instead. For tunnels between the nodes, and for proxies in tests."
                             + " Empty: none.")
             .define(

@@ -15,8 +15,8 @@ import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.TransactionLimits;
 import io.raftlog.broker.group.hosted.HostedGroups;
-import io.raftlog.broker.listener.peer.GrpcLeaderQueries;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.runtime.PeerPorts;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.runtime.StatusNotice;
@@ -35,7 +35,6 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
-import io.raftlog.model.PeerRoutes;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -157,8 +156,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 new TransactionLimits(Duration.ofHours(1), Duration.ofDays(7), 1 << 20),
                 producerIds::next,
                 clock);
-        var leaderQueries =
-                new GrpcLeaderQueries(NODE, metadata::image, PeerRoutes.DIRECT, listOffsets, fetch(1 << 20), this);
+        var leaderQueries = new LeaderQueryHandler(
+                NODE, metadata::image, PeerPorts.DISCONNECTED, listOffsets, fetch(1 << 20), this, Runnable::run);
         var status = new NodeStatusHandler(
                 new NodeStatusHandler.Identity(NODE, "c", "9.9", 17),
                 this,
@@ -178,7 +177,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 new CompactionHandler(metadata, id -> Optional.empty(), () -> {}, clock),
                 new MembershipHandler(metadata, new NodeLevels(node -> 1)),
                 status,
-                new QuorumHandler(Optional::empty, Optional::empty, leader -> new CompletableFuture<>()),
+                new QuorumHandler(Optional::empty, Optional::empty, PeerPorts.DISCONNECTED),
                 new GroupHandler(NODE, groups, transactions, metadata, leaderQueries, GROUP_SETTINGS, () -> 0),
                 new TransactionHandler(transactions, () -> groups.epoch(), metadata, clock));
     }

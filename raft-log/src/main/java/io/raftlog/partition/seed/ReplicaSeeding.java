@@ -158,6 +158,12 @@ public final class ReplicaSeeding implements Closeable {
         state.installed();
     }
 
+    /** Deletes the complete seed. For a replica that reads the seed from {@link #incoming} instead of installing it. */
+    public synchronized void discard() throws IOException {
+        installation.discardIncoming();
+        state.installed();
+    }
+
     /**
      * Stops an attempt in progress; received files stay for the next attempt. Waits until the stopped attempt has
      * closed its files, since the next attempt may use them.

@@ -100,6 +100,11 @@ public final class SeedInstallation {
         return Files.isDirectory(incoming()) ? SeedMarker.read(disk, incoming()) : Optional.empty();
     }
 
+    /** Deletes the seed, complete or not. */
+    void discardIncoming() throws IOException {
+        discard(incoming());
+    }
+
     private void discard(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return;

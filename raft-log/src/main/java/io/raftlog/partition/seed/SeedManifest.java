@@ -9,7 +9,7 @@ import java.util.List;
  * <p>Immutable.
  *
  * @param position the last Raft entry included in the checkpoint
- * @param endOffset end offset of the batches
+ * @param endOffset the end offset of the batches; 0 for a seed without segments
  * @param files the checkpoint first, then the segments in the order of their offsets
  */
 public record SeedManifest(EntryPosition position, long endOffset, List<SeedFile> files) {
@@ -22,9 +22,10 @@ public record SeedManifest(EntryPosition position, long endOffset, List<SeedFile
             throw new IllegalArgumentException(
                     "term " + position.term() + ", index " + position.index() + ", end offset " + endOffset);
         }
-        if (files.size() < 2 || files.size() > MAX_FILES || !files.get(0).isCheckpoint()) {
-            throw new IllegalArgumentException("a checkpoint and at least one segment are needed, not " + files.size()
-                    + " files" + (files.isEmpty() ? "" : " beginning with " + files.get(0)));
+        if (files.isEmpty() || files.size() > MAX_FILES || !files.get(0).isCheckpoint()) {
+            throw new IllegalArgumentException(
+                    "a seed has a checkpoint and up to " + (MAX_FILES - 1) + " segments, not " + files.size() + " files"
+                            + (files.isEmpty() ? "" : " beginning with " + files.get(0)));
         }
         for (int i = 1; i < files.size(); i++) {
             // Names have equal length, so their order is the order of the offsets. This also excludes duplicates.

@@ -2,7 +2,6 @@ package io.raftlog.partition.seed;
 
 import io.raftlog.log.PinnedLog;
 import io.raftlog.raft.EntryPosition;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -14,7 +13,7 @@ import java.util.List;
  *
  * <p>Thread-safe.
  */
-public final class SeedOffer implements SeedContent, Closeable {
+public final class SeedOffer implements SeedContent {
     private final SeedManifest manifest;
     private final byte[] checkpoint;
     private final PinnedLog log;

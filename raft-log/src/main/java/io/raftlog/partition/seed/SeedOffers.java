@@ -16,5 +16,5 @@ public interface SeedOffers {
      * @param atLeastIndex the checkpoint must include the Raft entries up to this one
      * @throws SeedUnavailableException if there is no such replica, or it has no such checkpoint
      */
-    SeedOffer offer(UUID groupId, long atLeastIndex) throws IOException;
+    SeedContent offer(UUID groupId, long atLeastIndex) throws IOException;
 }

@@ -21,8 +21,8 @@ public final class SeedReader {
     private boolean atEnd = true;
     private CRC32C crc = new CRC32C();
 
-    public SeedReader(SeedOffer offer) {
-        this(offer, CHUNK_BYTES);
+    public SeedReader(SeedContent content) {
+        this(content, CHUNK_BYTES);
     }
 
     SeedReader(SeedContent content, int chunkBytes) {

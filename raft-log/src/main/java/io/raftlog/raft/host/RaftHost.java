@@ -20,7 +20,6 @@ import io.raftlog.raft.election.LeaderlessGroupMonitor;
 import io.raftlog.raft.machine.RatisStateMachine;
 import io.raftlog.raft.ratis.PeerIds;
 import io.raftlog.raft.ratis.ProposalRouter;
-import io.raftlog.raft.state.StateTransfer;
 import io.raftlog.raft.transport.PeerRpcType;
 import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.raft.watchdog.GroupProgressReader;
@@ -114,7 +113,6 @@ public final class RaftHost implements AutoCloseable {
     private final LeadershipTransfers transfers;
     private final RaftPeers peers;
     private final ProposalRouter proposals = new ProposalRouter(this::raftServer);
-    private final StateTransfer states = new StateTransfer(this::raftServer);
     private final OpeningGroups opening = new OpeningGroups();
     private final NewReplicaVotes newReplicas = new NewReplicaVotes();
     private final ExpectedCloses closes = new ExpectedCloses();
@@ -139,7 +137,6 @@ public final class RaftHost implements AutoCloseable {
                                 config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT),
                                 proposals::handle,
                                 this::confirmsVote,
-                                states::handle,
                                 opening,
                                 newReplicas)
                         .asParameters())
@@ -300,16 +297,6 @@ public final class RaftHost implements AutoCloseable {
     public CompletableFuture<ByteBuffer> submit(
             UUID groupId, List<RaftMember> members, ByteBuffer command, Duration timeout) {
         return proposals.submit(groupId, members, command, timeout);
-    }
-
-    /**
-     * Fetches the state of a member's state machine, see {@link ReplicatedStateMachine#stateBytes}; empty if it
-     * provides none. The group must be open here.
-     *
-     * @param timeout the timeout for each chunk
-     */
-    public CompletableFuture<Optional<ByteBuffer>> fetchState(UUID groupId, int nodeId, Duration timeout) {
-        return states.fetch(groupId, nodeId, timeout);
     }
 
     /**

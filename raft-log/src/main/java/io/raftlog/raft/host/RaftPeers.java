@@ -2,6 +2,7 @@ package io.raftlog.raft.host;
 
 import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteGroupState;
 import io.raftlog.raft.ratis.PeerIds;
@@ -10,7 +11,6 @@ import java.io.IOException;
 import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,12 +29,9 @@ public final class RaftPeers {
         this.transport = transport;
     }
 
-    /**
-     * Registers a callback for nodes that close their connection and refuse a new one, which indicates that their
-     * process has died.
-     */
-    public void onUnreachable(IntConsumer callback) {
-        transport.onUnreachable(peer -> callback.accept(PeerIds.nodeId(peer)));
+    /** Returns the port for the traffic between nodes that is not Raft's own. */
+    public PeerPort port() {
+        return transport.port();
     }
 
     /** Queries a node for its state of a group. May block for seconds. */

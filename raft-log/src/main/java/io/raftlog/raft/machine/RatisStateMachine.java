@@ -258,10 +258,6 @@ public class RatisStateMachine extends BaseStateMachine {
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
-    public final Optional<ByteBuffer> stateBytes() {
-        return machine.stateBytes();
-    }
-
     /**
      * Called when the leader has purged entries that this replica needs. Ratis calls this repeatedly and keeps no state
      * between completed calls, so a seed that is still downloading is reported as unavailable. Returning a pending

@@ -67,6 +67,11 @@ record Frame(FrameKind kind, long call, Payload payload) {
         }
     }
 
+    /** Creates a frame whose payload is text in UTF-8. */
+    static Frame ofText(FrameKind kind, long call, String text) {
+        return new Frame(kind, call, new Payload.Bytes(ByteString.copyFromUtf8(text)));
+    }
+
     /** The memory that this frame is charged in the transport's limits; never 0. */
     int weight() {
         return OVERHEAD_BYTES + payload.size();

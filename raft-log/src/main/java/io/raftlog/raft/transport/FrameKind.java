@@ -10,11 +10,16 @@ enum FrameKind {
     START_ELECTION(4),
     READ_INDEX(5),
     PROPOSE(6),
-    FETCH_STATE(7),
+    /** A call of a {@link io.raftlog.raft.PeerPort} method. */
+    CALL(7),
     PROBE(8),
     HEARTBEAT(9),
     /** Requests the id of the receiving node. The first call on every connection. */
     IDENTIFY(10),
+    /** Dedicates the connection to a stream of a {@link io.raftlog.raft.PeerPort} method. */
+    STREAM(11),
+    /** A message of a stream, in either direction. */
+    MESSAGE(12),
     /** The reply to a call. */
     REPLY(64),
     /** A call has failed; the payload is the reason, in UTF-8. The call may still take effect. */

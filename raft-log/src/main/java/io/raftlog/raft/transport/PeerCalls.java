@@ -42,7 +42,7 @@ final class PeerCalls implements PeerListener.Calls {
     private final RaftServer server;
     private final ProposalHandler proposals;
     private final DurableVotes votes;
-    private final StateHandler states;
+    private final PeerMethods methods;
     private final OpeningGroups opening;
     private final NewReplicaVotes newReplicas;
     private final Executor blockingExecutor;
@@ -58,14 +58,14 @@ final class PeerCalls implements PeerListener.Calls {
             RaftServer server,
             ProposalHandler proposals,
             DurableVotes votes,
-            StateHandler states,
+            PeerMethods methods,
             OpeningGroups opening,
             NewReplicaVotes newReplicas,
             Executor blockingExecutor) {
         this.server = server;
         this.proposals = proposals;
         this.votes = votes;
-        this.states = states;
+        this.methods = methods;
         this.opening = opening;
         this.newReplicas = newReplicas;
         this.blockingExecutor = blockingExecutor;
@@ -95,17 +95,21 @@ final class PeerCalls implements PeerListener.Calls {
                 CompletableFuture.supplyAsync(() -> proposals.propose(payload), blockingExecutor)
                         .thenCompose(reply -> reply)
                         .thenApply(Frame.Payload.Bytes::new);
-            case FETCH_STATE ->
-                CompletableFuture.supplyAsync(() -> new Frame.Payload.Bytes(states.handle(payload)), blockingExecutor);
+            case CALL -> methods.handleCall(payload);
             case PROBE ->
                 CompletableFuture.completedFuture(new Frame.Payload.Bytes(GroupPresence.response(server, payload)));
             case HEARTBEAT ->
                 CompletableFuture.completedFuture(new Frame.Payload.Bytes(
                         CoalescedHeartbeat.response(leaders.confirm(CoalescedHeartbeat.read(payload)))));
             case IDENTIFY -> CompletableFuture.completedFuture(identity());
-            case REPLY, FAILED -> throw new IOException("a " + kind + " frame is not a request");
+            case STREAM, MESSAGE, REPLY, FAILED -> throw new IOException("a " + kind + " frame is not a call");
             case UNKNOWN -> throw new IOException("this version of raftlog does not know this kind of request");
         };
+    }
+
+    @Override
+    public void serveStream(ByteString method, FrameSocket socket) throws IOException {
+        methods.serveStream(server.getId(), method, socket);
     }
 
     private Frame.Payload identity() {

@@ -2,7 +2,6 @@ package io.raftlog.raft.transport;
 
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
-import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -10,8 +9,10 @@ import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -35,14 +36,21 @@ final class PeerListener implements Closeable {
          * Called in the order of a connection's calls, on its reading thread: anything slow must run on another thread.
          */
         CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) throws IOException;
+
+        /** Serves a stream on the connection's reading thread, and returns when the stream has ended. */
+        default void serveStream(ByteString method, FrameSocket socket) throws IOException {
+            throw new IOException("this node serves no streams");
+        }
     }
 
     private static final FrameWriter UNIDENTIFIED = new FrameWriter(OutputStream.nullOutputStream(), failure -> {});
     private static final Logger LOG = LoggerFactory.getLogger(PeerListener.class);
     private static final int BACKLOG = 128;
-    private static final int BUFFER_BYTES = 64 << 10;
     /** A client that sends nothing within this time is not a raftlog node. */
     private static final int PREAMBLE_TIMEOUT_MS = 5_000;
+
+    /** The timeout of each read and write of a stream. A receiver may pause reading while it writes to its disk. */
+    private static final Duration STREAM_TIMEOUT = Duration.ofMinutes(1);
 
     private static final int MAX_CONNECTIONS = 256;
     private static final long ACCEPTOR_JOIN_TIMEOUT_MS = 1_000;
@@ -64,8 +72,14 @@ final class PeerListener implements Closeable {
     /** The writer of each connection; {@link #UNIDENTIFIED} until its preamble was read. */
     private final Map<Socket, FrameWriter> connections = new ConcurrentHashMap<>();
 
-    /** Total size of the calls in progress. */
-    private final AtomicLong inFlightBytes = new AtomicLong();
+    /** The connections that carry a stream instead of calls. */
+    private final Set<Socket> streams = ConcurrentHashMap.newKeySet();
+
+    /** The total size of Raft's calls in progress. */
+    private final AtomicLong raftBytes = new AtomicLong();
+
+    /** The total size of the other calls in progress. They have their own limit, so that appends cannot stall them. */
+    private final AtomicLong methodBytes = new AtomicLong();
 
     /** Used by the accepting thread only, as is {@link #warnedAtNanos}. */
     private long refused;
@@ -151,19 +165,28 @@ final class PeerListener implements Closeable {
     }
 
     private void serve(Socket socket) {
-        try (socket;
-                var in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES))) {
-            socket.setTcpNoDelay(true);
+        try (socket) {
             socket.setSoTimeout(PREAMBLE_TIMEOUT_MS);
-            Preamble.check(in);
+            Preamble.check(new DataInputStream(socket.getInputStream()));
             socket.setSoTimeout(0);
-            var replies = new FrameWriter(socket.getOutputStream(), failure -> closeQuietly(socket));
+            var frames = new FrameSocket(socket);
+            FrameWriter replies = frames.writer();
             connections.put(socket, replies);
             while (!closed && !socket.isClosed()) {
-                if (inFlightBytes.get() > MAX_IN_FLIGHT_BYTES || replies.unwrittenBytes() > MAX_UNREAD_BYTES) {
+                if (replies.unwrittenBytes() > MAX_UNREAD_BYTES) {
                     LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
-                } else {
-                    dispatch(Frame.readFrom(in), replies);
+                    continue;
+                }
+                Frame request = frames.read();
+                if (request.kind() == FrameKind.STREAM) {
+                    streams.add(socket);
+                    serveStream(request, frames);
+                    return;
+                }
+                AtomicLong inFlightBytes = request.kind() == FrameKind.CALL ? methodBytes : raftBytes;
+                dispatch(request, replies, inFlightBytes);
+                while (inFlightBytes.get() > MAX_IN_FLIGHT_BYTES && !closed && !socket.isClosed()) {
+                    LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
                 }
             }
         } catch (IOException e) {
@@ -174,10 +197,21 @@ final class PeerListener implements Closeable {
             LOG.error("closing the connection from {} after an error", socket.getRemoteSocketAddress(), e);
         } finally {
             connections.remove(socket);
+            streams.remove(socket);
         }
     }
 
-    private void dispatch(Frame request, FrameWriter replies) {
+    private void serveStream(Frame request, FrameSocket frames) throws IOException {
+        try {
+            frames.setReadTimeout(STREAM_TIMEOUT);
+            calls.serveStream(request.bytes(), frames);
+        } catch (IOException | RuntimeException e) {
+            frames.writer().write(failed(request.call(), e.toString()));
+            throw e;
+        }
+    }
+
+    private void dispatch(Frame request, FrameWriter replies, AtomicLong inFlightBytes) {
         CompletableFuture<Frame.Payload> reply;
         int bytes = request.weight();
         inFlightBytes.addAndGet(bytes);
@@ -207,13 +241,13 @@ final class PeerListener implements Closeable {
     }
 
     private static Frame failed(long call, String reason) {
-        return new Frame(FrameKind.FAILED, call, new Frame.Payload.Bytes(ByteString.copyFromUtf8(reason)));
+        return Frame.ofText(FrameKind.FAILED, call, reason);
     }
 
     /** Closes connections whose other end has stopped reading: a write to them blocks a thread that has other work. */
     void closeStuckFor(long nanos) {
         connections.forEach((socket, replies) -> {
-            if (replies.busyNanos() > nanos) {
+            if (replies.busyNanos() > (streams.contains(socket) ? STREAM_TIMEOUT.toNanos() : nanos)) {
                 LOG.debug(
                         "closing the connection from {}: it does not read its replies",
                         socket.getRemoteSocketAddress());

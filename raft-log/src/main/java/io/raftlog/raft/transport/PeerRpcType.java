@@ -31,7 +31,6 @@ public final class PeerRpcType implements RpcType {
             Duration heartbeatInterval,
             ProposalHandler proposals,
             DurableVotes votes,
-            StateHandler states,
             OpeningGroups opening,
             NewReplicaVotes newReplicas) {
         private static final String KEY = Settings.class.getName();

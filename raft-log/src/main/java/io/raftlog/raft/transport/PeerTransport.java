@@ -2,6 +2,7 @@ package io.raftlog.raft.transport;
 
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.workaround.GrantedVotes;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -25,7 +26,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -92,6 +92,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final PeerCalls calls;
     private final DurableVotes votes;
     private final Peers peers;
+    private final PeerMethods methods;
     private final Map<RaftGroupId, HeartbeatRounds> rounds = new ConcurrentHashMap<>();
     private final Map<RaftGroupId, GrantedVotes> granted = new ConcurrentHashMap<>();
     private final CoalescedHeartbeats heartbeats = new CoalescedHeartbeats(this::sendHeartbeat);
@@ -102,7 +103,6 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-heartbeats"));
     private final ThreadPoolExecutor blockingCalls;
     private volatile @Nullable PeerListener listener;
-    private volatile Consumer<RaftPeerId> onUnreachable = peer -> {};
 
     PeerTransport(RpcType type, PeerRpcType.Settings settings, RaftServer server) {
         this.type = type;
@@ -111,7 +111,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.timeout = settings.timeout();
         this.heartbeatInterval = settings.heartbeatInterval();
         this.votes = settings.votes();
-        this.peers = new Peers(settings.routes(), peer -> onUnreachable.accept(peer));
+        this.peers = new Peers(settings.routes());
+        this.methods = new PeerMethods(peers);
         var number = new AtomicInteger();
         // The threads are named like Ratis' own: RatisErrors uses the name to find out which server in this process has
         // logged an error. The server's id is read lazily, because it has none before its transport is created.
@@ -126,7 +127,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
                 server,
                 settings.proposals(),
                 votes,
-                settings.states(),
+                methods,
                 settings.opening(),
                 settings.newReplicas(),
                 blockingCalls);
@@ -246,9 +247,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return peers.call(peer.getId(), FrameKind.PROPOSE, new Frame.Payload.Bytes(proposal));
     }
 
-    /** Registers a callback for nodes whose process has ended, judging by their connections. */
-    public void onUnreachable(Consumer<RaftPeerId> callback) {
-        onUnreachable = callback;
+    public PeerPort port() {
+        return methods;
     }
 
     /** See {@link Peers#redirect}. */
@@ -335,12 +335,6 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         rounds(groupId).announceCommit(index);
     }
 
-    /** Sends a request to another node's {@link StateHandler}. */
-    public CompletableFuture<ByteString> fetchState(RaftPeer peer, ByteString request) {
-        peers.add(peer);
-        return peers.call(peer.getId(), FrameKind.FETCH_STATE, new Frame.Payload.Bytes(request));
-    }
-
     static RaftGroupId groupOf(RequestVoteRequestProto request) {
         return ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
     }
@@ -369,7 +363,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted while waiting for another node");
         } catch (TimeoutException e) {
-            throw new IOException("no answer within " + timeoutMs + " ms", e);
+            throw new IOException("no response within " + timeoutMs + " ms", e);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
         }

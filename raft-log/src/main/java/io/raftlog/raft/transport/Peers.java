@@ -4,14 +4,13 @@ import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -30,20 +29,40 @@ final class Peers {
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
     private static final long RECONNECT_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
     /** The timeout of a connection attempt, which covers both connecting and identifying the node. */
-    private static final long CONNECT_ATTEMPT_TIMEOUT_MS = 2 * PeerConnection.CONNECT_TIMEOUT_MS;
+    private static final long CONNECT_ATTEMPT_TIMEOUT_MS = 2 * FrameSocket.CONNECT_TIMEOUT_MS;
 
     private final PeerRoutes routes;
-    private final Consumer<RaftPeerId> onUnreachable;
+
+    /** The connections for Raft's messages. */
     private final Map<RaftPeerId, Peer> peers = new ConcurrentHashMap<>();
+
+    /** The connections for the calls of {@link PeerMethods}, which must not wait behind appends. */
+    private final Map<RaftPeerId, Peer> methodPeers = new ConcurrentHashMap<>();
+
+    /** The address that each node advertises. */
+    private final Map<RaftPeerId, NodeAddress> addresses = new ConcurrentHashMap<>();
     /** The new addresses of nodes that are not at the address in their groups' configuration. */
     private final Map<RaftPeerId, NodeAddress> moved = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
 
-    /** @param onUnreachable called, from any thread, if a node closes its connection and refuses a new one */
-    Peers(PeerRoutes routes, Consumer<RaftPeerId> onUnreachable) {
+    Peers(PeerRoutes routes) {
         this.routes = routes;
-        this.onUnreachable = onUnreachable;
+    }
+
+    /** Sets the address for {@link #addressOf}. Never blocks. */
+    void setAddress(RaftPeerId id, NodeAddress address) {
+        addresses.put(id, address);
+    }
+
+    /** Returns the address to connect to, unresolved. Never blocks. */
+    InetSocketAddress addressOf(RaftPeerId id) throws IOException {
+        NodeAddress advertised = addresses.get(id);
+        if (closed || advertised == null) {
+            throw new IOException(closed ? "this node is stopping" : "the address of " + id + " is not known");
+        }
+        NodeAddress address = moved.getOrDefault(id, routes.to(advertised));
+        return InetSocketAddress.createUnresolved(address.host(), address.port());
     }
 
     /** Adds a node, or changes its address. */
@@ -55,16 +74,21 @@ final class Peers {
         InetSocketAddress address = newAddress == null
                 ? dialed(NetUtils.createSocketAddr(peer.getAddress()))
                 : new InetSocketAddress(newAddress.host(), newAddress.port());
-        peers.compute(peer.getId(), (id, known) -> {
-            // While a name cannot be resolved, the connection stays as it is: the node need not have moved.
-            if (known != null && (address.isUnresolved() || known.address.equals(address))) {
-                return known;
-            }
-            if (known != null) {
-                known.close("its address is " + address + " now");
-            }
-            return new Peer(id, address);
-        });
+        setAddress(peer.getId(), NodeAddress.parse(peer.getAddress()));
+        // Keep the connection while the name cannot be resolved, because the node need not have moved.
+        peers.compute(
+                peer.getId(), (id, known) -> known != null && address.isUnresolved() ? known : at(address, id, known));
+    }
+
+    /** Returns the known peer if it has this address. Otherwise closes it and returns a new one. */
+    private Peer at(InetSocketAddress address, RaftPeerId id, @Nullable Peer known) {
+        if (known != null && known.address.equals(address)) {
+            return known;
+        }
+        if (known != null) {
+            known.close("its address has changed to " + address);
+        }
+        return new Peer(id, address);
     }
 
     /**
@@ -87,12 +111,12 @@ final class Peers {
     /** Probes on a separate connection, so that the groups keep using the current one. */
     private static boolean responds(RaftPeerId id, InetSocketAddress address) {
         try {
-            PeerConnection probe = PeerConnection.to(address, id.toString(), () -> {});
+            PeerConnection probe = PeerConnection.to(address, id.toString());
             probe.identify();
             probe.close(new IOException("the probe is done"));
             return true;
         } catch (IOException e) {
-            LOG.debug("{} does not answer at {}", id, address, e);
+            LOG.debug("{} does not respond at {}", id, address, e);
             return false;
         }
     }
@@ -116,6 +140,19 @@ final class Peers {
         }
     }
 
+    /** Like {@link #call}, on the connection for {@link FrameKind#CALL} frames. */
+    CompletableFuture<ByteString> callMethod(RaftPeerId id, Frame.Payload payload) {
+        try {
+            InetSocketAddress address = addressOf(id);
+            return methodPeers
+                    .compute(id, (key, known) -> at(address, id, known))
+                    .connection()
+                    .call(FrameKind.CALL, payload);
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
     /**
      * Why a call would fail at once: the last attempt to connect has just failed. Null if a call may be tried. Never
      * blocks.
@@ -127,12 +164,16 @@ final class Peers {
     }
 
     void closeUnresponsive(Duration timeout) {
-        peers.values().forEach(peer -> peer.closeIfUnresponsive(timeout.toNanos()));
+        all().forEach(peer -> peer.closeIfUnresponsive(timeout.toNanos()));
     }
 
     void close() {
         closed = true;
-        peers.values().forEach(peer -> peer.close("this node stops"));
+        all().forEach(peer -> peer.close("this node is stopping"));
+    }
+
+    private Stream<Peer> all() {
+        return Stream.concat(peers.values().stream(), methodPeers.values().stream());
     }
 
     private record Refusal(IOException reason, long atNanos) {
@@ -183,7 +224,7 @@ final class Peers {
                 return CompletableFuture.completedFuture(current);
             }
             if (closed || ended) {
-                throw new IOException(closed ? "this node stops" : id + " has another address now");
+                throw new IOException(closed ? "this node is stopping" : id + " has another address now");
             }
             IOException refusal = refusal();
             if (refusal != null) {
@@ -197,7 +238,7 @@ final class Peers {
 
         private void connect(CompletableFuture<PeerConnection> result) {
             try {
-                PeerConnection next = PeerConnection.to(address, id.toString(), this::lost);
+                PeerConnection next = PeerConnection.to(address, id.toString());
                 next.identify();
                 connection = next;
                 if (closed || ended) {
@@ -216,20 +257,6 @@ final class Peers {
                 }
                 refused = new Refusal(reason, System.nanoTime());
                 result.completeExceptionally(reason);
-            }
-        }
-
-        /**
-         * Reconnects after a lost connection. If that is refused, reports the node: this is the earliest sign of a
-         * crash.
-         */
-        private void lost() {
-            try {
-                connection();
-            } catch (IOException e) {
-                if (!closed && e.getCause() instanceof ConnectException) {
-                    onUnreachable.accept(id);
-                }
             }
         }
 

@@ -54,7 +54,6 @@ class SeedManifestTest {
     @Test
     void filesThatAreMissingTwiceOrOutOfOrderAreRefused() {
         refused(List.of());
-        refused(List.of(CHECKPOINT));
         refused(List.of(FIRST, SECOND));
         refused(List.of(CHECKPOINT, SECOND, FIRST));
         refused(List.of(CHECKPOINT, FIRST, FIRST));

@@ -56,8 +56,6 @@ class DurableVotesTest {
                 return GRANTED;
             });
 
-    private static final StateHandler NO_STATE = request -> ByteString.EMPTY;
-
     @Test
     void aVoteIsSentOnceItIsDurable() throws Exception {
         calls(votes).handle(FrameKind.VOTE, REQUEST.toByteString()).thenRun(() -> events.add("replied"));
@@ -121,7 +119,6 @@ class DurableVotesTest {
                 Duration.ofSeconds(1),
                 payload -> new CompletableFuture<>(),
                 votes,
-                NO_STATE,
                 new OpeningGroups(),
                 new NewReplicaVotes());
         return new PeerTransport(new PeerRpcType(), settings, server);
@@ -132,7 +129,7 @@ class DurableVotesTest {
                 server,
                 payload -> new CompletableFuture<>(),
                 deciding,
-                NO_STATE,
+                new PeerMethods(new Peers(PeerRoutes.DIRECT)),
                 new OpeningGroups(),
                 new NewReplicaVotes(),
                 Runnable::run);

@@ -3,6 +3,7 @@ package io.raftlog.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.OpeningGroups;
 import java.io.IOException;
@@ -37,7 +38,7 @@ class OpeningGroupsTest {
             server,
             payload -> new CompletableFuture<>(),
             (group, term, votedFor) -> true,
-            request -> ByteString.EMPTY,
+            new PeerMethods(new Peers(PeerRoutes.DIRECT)),
             opening,
             new NewReplicaVotes(),
             Runnable::run);

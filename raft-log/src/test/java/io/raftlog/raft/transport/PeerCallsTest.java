@@ -3,6 +3,7 @@ package io.raftlog.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.OpeningGroups;
 import java.time.Duration;
@@ -59,7 +60,7 @@ class PeerCallsTest {
             server,
             payload -> new CompletableFuture<>(),
             (voting, term, votedFor) -> true,
-            request -> ByteString.EMPTY,
+            new PeerMethods(new Peers(PeerRoutes.DIRECT)),
             new OpeningGroups(),
             new NewReplicaVotes(),
             threads);
@@ -144,7 +145,7 @@ class PeerCallsTest {
                 server,
                 payload -> new CompletableFuture<>(),
                 (voting, term, votedFor) -> true,
-                request -> ByteString.EMPTY,
+                new PeerMethods(new Peers(PeerRoutes.DIRECT)),
                 new OpeningGroups(),
                 new NewReplicaVotes(),
                 task -> threads.execute(() -> {
@@ -201,7 +202,7 @@ class PeerCallsTest {
                 }),
                 payload -> new CompletableFuture<>(),
                 (voting, term, votedFor) -> true,
-                request -> ByteString.EMPTY,
+                new PeerMethods(new Peers(PeerRoutes.DIRECT)),
                 new OpeningGroups(),
                 new NewReplicaVotes(),
                 executor);

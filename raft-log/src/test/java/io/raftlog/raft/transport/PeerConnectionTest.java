@@ -4,6 +4,7 @@ import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.raft.RemoteFailureException;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -138,8 +139,7 @@ class PeerConnectionTest {
                 throw new UncheckedIOException(e);
             }
         });
-        PeerConnection connection =
-                PeerConnection.to((InetSocketAddress) later.getLocalSocketAddress(), "n2", () -> {});
+        PeerConnection connection = PeerConnection.to((InetSocketAddress) later.getLocalSocketAddress(), "n2");
 
         assertThatThrownBy(() -> get(connection.call(FrameKind.PROBE, number(1))))
                 .hasCauseInstanceOf(RemoteFailureException.class);
@@ -255,7 +255,7 @@ class PeerConnectionTest {
     }
 
     private PeerConnection connect(PeerListener listener) throws IOException {
-        PeerConnection connection = PeerConnection.to(listener.address(), "n2", () -> {});
+        PeerConnection connection = PeerConnection.to(listener.address(), "n2");
         opened.add(() -> connection.close(new IOException("the test is over")));
         return connection;
     }

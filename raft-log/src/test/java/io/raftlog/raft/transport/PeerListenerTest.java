@@ -76,7 +76,7 @@ class PeerListenerTest {
     @Test
     void aClientThatReadsItsRepliesMayCallWithoutLimit() throws Exception {
         PeerListener listener = listen((kind, payload) -> CompletableFuture.supplyAsync(() -> LARGE, slow));
-        PeerConnection caller = PeerConnection.to(listener.address(), "n2", () -> {});
+        PeerConnection caller = PeerConnection.to(listener.address(), "n2");
         opened.add(() -> caller.close(new IOException("the test is over")));
 
         List<CompletableFuture<ByteString>> replies = new ArrayList<>();
@@ -98,7 +98,7 @@ class PeerListenerTest {
             opened.add(silent);
         }
 
-        PeerConnection node = PeerConnection.to(listener.address(), "n2", () -> {});
+        PeerConnection node = PeerConnection.to(listener.address(), "n2");
         opened.add(() -> node.close(new IOException("the test is over")));
 
         assertThat(node.call(FrameKind.PROBE, new Frame.Payload.Bytes(ByteString.EMPTY)))

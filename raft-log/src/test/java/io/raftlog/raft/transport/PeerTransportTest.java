@@ -65,7 +65,7 @@ class PeerTransportTest {
 
             assertThatThrownBy(() -> local.requestVote(voteOfN2()))
                     .isInstanceOf(IOException.class)
-                    .hasMessageEndingWith("node n3 answers there");
+                    .hasMessageEndingWith("that is the address of node n3");
 
             assertThat(thread).isNotDone();
         }
@@ -90,43 +90,6 @@ class PeerTransportTest {
         }
     }
 
-    @Test
-    void aNodeThatClosesItsConnectionAndRefusesANewOneIsUnreachable() throws Exception {
-        var unreachable = new CompletableFuture<RaftPeerId>();
-        try (PeerTransport remote = transportOf("n2", new CompletableFuture<>());
-                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
-            remote.start();
-            local.onUnreachable(unreachable::complete);
-            local.addRaftPeers(List.of(n2At(remote.getInetSocketAddress())));
-            local.requestVote(voteOfN2());
-
-            remote.close();
-
-            assertThat(unreachable.get(60, TimeUnit.SECONDS)).hasToString("n2");
-        }
-    }
-
-    @Test
-    void aNodeThatOnlyClosesItsConnectionIsReconnectedAtOnce() throws Exception {
-        var unreachable = new CompletableFuture<RaftPeerId>();
-        try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
-            listener.setSoTimeout(60_000);
-            local.onUnreachable(unreachable::complete);
-            CompletableFuture<ByteString> state = fetchState(local, listener);
-
-            try (Socket first = listener.accept()) {
-                respond(first);
-                assertThat(state).succeedsWithin(Duration.ofSeconds(60));
-            }
-
-            try (Socket second = listener.accept()) {
-                assertThat(second.isConnected()).isTrue();
-                assertThat(unreachable).isNotDone();
-            }
-        }
-    }
-
     /** The elections of hundreds of groups need the same connection, and each is interrupted when it ends. */
     @Test
     void anInterruptedCallDoesNotAbortTheConnectionAttempt() throws Exception {
@@ -134,13 +97,13 @@ class PeerTransportTest {
                 PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
             listener.setSoTimeout(60_000);
             RaftPeer remote = n2At((InetSocketAddress) listener.getLocalSocketAddress());
-            Thread election = new Thread(() -> local.fetchState(remote, ByteString.EMPTY));
+            Thread election = new Thread(() -> local.propose(remote, ByteString.EMPTY));
             election.start();
 
             try (Socket connection = listener.accept()) {
                 election.interrupt();
                 election.join();
-                CompletableFuture<ByteString> next = fetchState(local, listener);
+                CompletableFuture<ByteString> next = propose(local, listener);
                 respond(connection);
 
                 assertThat(next).succeedsWithin(Duration.ofSeconds(60));
@@ -154,7 +117,7 @@ class PeerTransportTest {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
             listener.setSoTimeout(60_000);
-            CompletableFuture<ByteString> rejected = fetchState(local, listener);
+            CompletableFuture<ByteString> rejected = propose(local, listener);
 
             listener.accept().close();
 
@@ -164,9 +127,9 @@ class PeerTransportTest {
         }
     }
 
-    private static CompletableFuture<ByteString> fetchState(PeerTransport local, ServerSocket listener) {
+    private static CompletableFuture<ByteString> propose(PeerTransport local, ServerSocket listener) {
         RaftPeer remote = n2At((InetSocketAddress) listener.getLocalSocketAddress());
-        return CompletableFuture.supplyAsync(() -> local.fetchState(remote, ByteString.copyFromUtf8("state?")))
+        return CompletableFuture.supplyAsync(() -> local.propose(remote, ByteString.copyFromUtf8("command")))
                 .thenCompose(reply -> reply);
     }
 
@@ -194,7 +157,7 @@ class PeerTransportTest {
     }
 
     /** The server has no name yet when its transport is created, as in Ratis. */
-    private static PeerTransport transportOf(String id, CompletableFuture<String> votedOn) {
+    static PeerTransport transportOf(String id, CompletableFuture<String> votedOn) {
         var known = new AtomicReference<@Nullable RaftPeerId>();
         PeerTransport transport = transport(server(known::get, votedOn));
         known.set(RaftPeerId.valueOf(id));
@@ -209,7 +172,6 @@ class PeerTransportTest {
                 Duration.ofSeconds(10),
                 payload -> new CompletableFuture<>(),
                 (group, term, votedFor) -> true,
-                request -> ByteString.EMPTY,
                 new OpeningGroups(),
                 new NewReplicaVotes());
         return new PeerTransport(new PeerRpcType(), settings, server);

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -89,13 +88,12 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         thread.scheduleWithFixedDelay(guarded(this::tick), tickNanos, tickNanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Sets the nodes to monitor. The map may include this node, which is ignored. */
-    public void watch(Map<Integer, NodeAddress> nodes) {
-        Map<Integer, NodeAddress> others = new TreeMap<>(nodes);
-        others.remove(self);
-        timeOfDay.retain(others.keySet());
+    /** Sets the nodes to monitor. The set may include this node, which is ignored. */
+    public void watch(Set<Integer> nodes) {
+        Set<Integer> others = nodes.stream().filter(node -> node != self).collect(Collectors.toUnmodifiableSet());
+        timeOfDay.retain(others);
         submit(() -> {
-            detector.monitor(others.keySet(), clock.nowMs());
+            detector.monitor(others, clock.nowMs());
             links.watch(others, this);
         });
     }

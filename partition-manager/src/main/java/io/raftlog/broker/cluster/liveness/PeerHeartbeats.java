@@ -60,7 +60,7 @@ final class PeerHeartbeats {
         failure = reason;
     }
 
-    /** The connection was refused: no process listens at the node's address. */
+    /** The stream was refused: the node's process has ended, is starting, or is stopping. */
     void refused(String reason, long nowMs) {
         broken(reason, nowMs);
         refused = true;

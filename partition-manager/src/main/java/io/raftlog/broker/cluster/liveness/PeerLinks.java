@@ -2,8 +2,8 @@ package io.raftlog.broker.cluster.liveness;
 
 import io.raftlog.model.NodeAddress;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -39,12 +39,12 @@ public interface PeerLinks extends AutoCloseable {
         /** The stream ended or could not be opened; it is being opened again. */
         void broken(int node, String reason);
 
-        /** The connection was refused: no process listens at the node's address. The connection is retried. */
+        /** The stream was refused: the node's process has ended, is starting, or is stopping. The stream is retried. */
         void refused(int node, String reason);
     }
 
     /** Keeps a stream open from each of these nodes, and from no others. */
-    void watch(Map<Integer, NodeAddress> nodes, Listener listener);
+    void watch(Set<Integer> nodes, Listener listener);
 
     /** Fails if there is no response within the timeout. */
     CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration timeout);

@@ -5,7 +5,7 @@
  *  heartbeats ─► PeerHeartbeats (one per node) ─► FailureDetector ─► FailoverElection (one per suspected node)
  *                                                     ▲  │         │ pre-vote requests, elections
  *                                               ticks │  ▼         ▼
- *                                                  Liveness ═► PeerLinks (gRPC), Replicas (Raft)
+ *                                                  Liveness ═► PeerLinks (Raft port), Replicas (Raft)
  * </pre>
  *
  * PeerHeartbeats, FailoverElection and FailureDetector are pure: they use no clock, thread or network. Liveness is the

@@ -1,9 +1,6 @@
 package io.raftlog.broker.listener.grpc;
 
-import io.grpc.Metadata;
 import io.grpc.Server;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
@@ -12,10 +9,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
-import io.raftlog.broker.listener.peer.PeerService;
-import io.raftlog.broker.listener.peer.SeedService;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.protocol.v1.PeerGrpc;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -23,7 +17,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * The gRPC server for clients.
@@ -77,22 +70,14 @@ public final class GrpcListener implements AutoCloseable {
      * Starts the server.
      *
      * @param services serve clients; each of their requests passes the {@link Api}
-     * @param peers serves other nodes and bypasses the {@link Api}, as does {@code seeds}
      * @param executor runs the handlers
      * @throws IOException if the address cannot be bound
      */
-    public static GrpcListener start(
-            NodeAddress listen,
-            String clusterId,
-            ClientServices services,
-            PeerService peers,
-            SeedService seeds,
-            Executor executor)
+    public static GrpcListener start(NodeAddress listen, String clusterId, ClientServices services, Executor executor)
             throws IOException {
         CallerErrorLogFilter.install();
         GrpcEndpoints endpoints = services.bind();
-        List<ServerServiceDefinition> all = Stream.concat(
-                        endpoints.services().stream(), Stream.of(peers.bindService(), seeds.bindService()))
+        List<ServerServiceDefinition> all = endpoints.services().stream()
                 .map(service -> MessageGuard.around(service, services.api()))
                 .toList();
         var limits = new CallLimits();
@@ -119,7 +104,6 @@ public final class GrpcListener implements AutoCloseable {
                 .bossEventLoopGroup(network)
                 .workerEventLoopGroup(network)
                 .executor(executor)
-                .callExecutor(directForPeers(executor))
                 .maxInboundMessageSize(MAX_REQUEST_BYTES)
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
@@ -129,18 +113,6 @@ public final class GrpcListener implements AutoCloseable {
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveTime(MIN_CLIENT_KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveWithoutCalls(true);
-    }
-
-    /** Heartbeats and pre-votes run on the network thread, so that client requests never delay them. */
-    private static ServerCallExecutorSupplier directForPeers(Executor executor) {
-        return new ServerCallExecutorSupplier() {
-            @Override
-            public <Q, A> Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
-                boolean peer =
-                        PeerGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
-                return peer ? Runnable::run : executor;
-            }
-        };
     }
 
     /** The address that this server listens on, with the bound port if port 0 was requested. */

@@ -1,8 +1,8 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.MetadataQuorum;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.peer.v1.MetadataQuorum;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -69,18 +69,18 @@ final class QuorumRequests {
         MetadataImage image = backend.metadata().image();
         var response = new DescribeQuorumResponseData();
         var partition = new PartitionData()
-                .setLeaderId(quorum.leaderId())
-                .setLeaderEpoch(Math.toIntExact(quorum.term()))
-                .setHighWatermark(quorum.highWatermark());
-        for (MetadataQuorum.Replica replica : quorum.replicas()) {
-            long lastContactMs = clock.millis() - replica.silentMs();
+                .setLeaderId(quorum.getLeaderId())
+                .setLeaderEpoch(Math.toIntExact(quorum.getTerm()))
+                .setHighWatermark(quorum.getHighWatermark());
+        for (MetadataQuorum.Replica replica : quorum.getReplicasList()) {
+            long lastContactMs = clock.millis() - replica.getSilentMs();
             var state = new ReplicaState()
-                    .setReplicaId(replica.nodeId())
-                    .setLogEndOffset(Math.max(0, quorum.highWatermark() - replica.lag()))
+                    .setReplicaId(replica.getNodeId())
+                    .setLogEndOffset(Math.max(0, quorum.getHighWatermark() - replica.getLag()))
                     .setLastFetchTimestamp(lastContactMs)
-                    .setLastCaughtUpTimestamp(replica.lag() == 0 ? lastContactMs : UNKNOWN);
-            (replica.voter() ? partition.currentVoters() : partition.observers()).add(state);
-            image.node(replica.nodeId())
+                    .setLastCaughtUpTimestamp(replica.getLag() == 0 ? lastContactMs : UNKNOWN);
+            (replica.getVoter() ? partition.currentVoters() : partition.observers()).add(state);
+            image.node(replica.getNodeId())
                     .filter(node -> version >= FIRST_VERSION_WITH_NODES)
                     .ifPresent(node -> {
                         state.setReplicaDirectoryId(KafkaBackend.uuid(node.directoryId()));

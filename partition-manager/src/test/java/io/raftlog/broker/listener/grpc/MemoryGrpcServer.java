@@ -6,35 +6,20 @@ import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.api.MemoryPartition;
-import io.raftlog.broker.cluster.liveness.PeerLinks;
-import io.raftlog.broker.cluster.liveness.PreVoteResponse;
-import io.raftlog.broker.cluster.liveness.ReportedLeaders;
 import io.raftlog.broker.group.hosted.HostedGroups;
-import io.raftlog.broker.listener.peer.PeerService;
-import io.raftlog.broker.listener.peer.SeedService;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.Protos;
-import io.raftlog.log.Throttle;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.partition.seed.SeedOffers;
-import io.raftlog.partition.seed.SeedUnavailableException;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.PartitionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** The real gRPC listener on a real port, with handlers in memory. This node leads the one partition. */
 final class MemoryGrpcServer implements AutoCloseable {
@@ -45,23 +30,6 @@ final class MemoryGrpcServer implements AutoCloseable {
     final MemoryPartition partition = node.host(orders.partitionId(0));
     final PartitionId id = Protos.partitionId(partition.id());
     private final ExecutorService executor = Executors.newSingleThreadExecutor();
-    final AtomicBoolean takesNoRecords = new AtomicBoolean();
-    final Map<io.raftlog.model.PartitionId, Integer> leads = new ConcurrentHashMap<>();
-    final AtomicLong timeMs = new AtomicLong();
-    final AtomicLong metadataVersion = new AtomicLong();
-    private final PeerService peers = new PeerService(
-            new PeerService.Identity("c", MemoryNode.NODE),
-            Duration.ofMillis(20),
-            () -> new PeerLinks.Beat(
-                    4711,
-                    takesNoRecords.get(),
-                    timeMs.get(),
-                    metadataVersion.get(),
-                    new ReportedLeaders.Report(true, Map.copyOf(leads)),
-                    Optional.empty(),
-                    1),
-            request -> CompletableFuture.completedFuture(new PreVoteResponse(true, List.of())),
-            Optional::empty);
     /** The coordinator of a node that does not lead the metadata group. */
     private final HostedGroups groups = HostedGroups.create(
             MemoryNode.GROUP_SETTINGS, new LatestMetadata(), InstantSource.system(), node, Runnable::run);
@@ -77,7 +45,7 @@ final class MemoryGrpcServer implements AutoCloseable {
     MemoryGrpcServer(int maxBytesPerStream, Authorizer authorizer, NodeMeter meter) throws IOException {
         var services =
                 new ClientServices(new Api(authorizer, node.gate, meter), node.handlers(groups), maxBytesPerStream);
-        listener = GrpcListener.start(new NodeAddress("127.0.0.1", 0), "c", services, peers, noSeeds(), executor);
+        listener = GrpcListener.start(new NodeAddress("127.0.0.1", 0), "c", services, executor);
         channel = NettyChannelBuilder.forAddress("127.0.0.1", port())
                 .usePlaintext()
                 .build();
@@ -96,14 +64,6 @@ final class MemoryGrpcServer implements AutoCloseable {
         channel.shutdownNow();
         listener.close();
         groups.close();
-        peers.close();
         executor.shutdownNow();
-    }
-
-    private SeedService noSeeds() {
-        SeedOffers none = (groupId, index) -> {
-            throw new SeedUnavailableException("none here");
-        };
-        return new SeedService(none, new Throttle(1), executor);
     }
 }

@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -111,7 +112,7 @@ final class MemoryBackend {
 
     static class NoLinks implements PeerLinks {
         @Override
-        public void watch(Map<Integer, NodeAddress> nodes, Listener listener) {}
+        public void watch(Set<Integer> nodes, Listener listener) {}
 
         @Override
         public CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration timeout) {

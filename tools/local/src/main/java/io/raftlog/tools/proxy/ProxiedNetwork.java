@@ -47,8 +47,8 @@ public final class ProxiedNetwork implements AutoCloseable {
      * @param seed the seed for jitter
      */
     public static ProxiedNetwork of(LocalCluster cluster, String host, long seed) {
-        Map<Integer, List<NodeAddress>> addresses = cluster.nodes().stream()
-                .collect(Collectors.toMap(NodeReport::id, node -> List.of(node.address(), node.raftAddress())));
+        Map<Integer, List<NodeAddress>> addresses =
+                cluster.nodes().stream().collect(Collectors.toMap(NodeReport::id, node -> List.of(node.raftAddress())));
         ProxiedNetwork network = between(addresses, host, seed);
         try {
             network.nodes.forEach(

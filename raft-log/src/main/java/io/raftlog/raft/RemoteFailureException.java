@@ -1,4 +1,4 @@
-package io.raftlog.raft.transport;
+package io.raftlog.raft;
 
 import java.io.IOException;
 

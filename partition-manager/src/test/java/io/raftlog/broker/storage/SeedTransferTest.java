@@ -1,44 +1,47 @@
-package io.raftlog.broker.listener.peer;
+package io.raftlog.broker.storage;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grpc.Server;
-import io.grpc.netty.NettyServerBuilder;
+import io.raftlog.broker.runtime.PeerPorts;
 import io.raftlog.log.BatchSpan;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.Throttle;
-import io.raftlog.model.NodeAddress;
 import io.raftlog.partition.seed.RaftLogHolds;
 import io.raftlog.partition.seed.ReplicaSeeding;
 import io.raftlog.partition.seed.SeedChunk;
+import io.raftlog.partition.seed.SeedContent;
 import io.raftlog.partition.seed.SeedFile;
 import io.raftlog.partition.seed.SeedManifest;
 import io.raftlog.partition.seed.SeedOffer;
 import io.raftlog.partition.seed.SeedSource;
 import io.raftlog.partition.seed.SeedSpace;
 import io.raftlog.partition.seed.SeedUnavailableException;
+import io.raftlog.peer.v1.SeedRequest;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.PeerPort;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
@@ -48,7 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Transfers of replica files over real connections. */
-class GrpcSeedTest {
+class SeedTransferTest {
     private static final SeedSpace UNLIMITED_SPACE = () -> Long.MAX_VALUE;
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final UUID GROUP = new UUID(4, 2);
@@ -60,8 +63,10 @@ class GrpcSeedTest {
 
     private final ExecutorService executor = Executors.newCachedThreadPool();
     private PartitionLog log;
-    private Server server;
-    private GrpcSeedSource source;
+    private PeerPorts ports;
+    private PeerPort sender;
+    private PeerPort receiver;
+    private SeedSource source;
 
     @BeforeEach
     void start() throws IOException {
@@ -69,24 +74,18 @@ class GrpcSeedTest {
         for (int i = 0; i < 60; i++) {
             append(i + " " + "x".repeat(100_000));
         }
-        server = serve();
-        source = new GrpcSeedSource(
-                nodeId -> nodeId == 1 ? Optional.of(new NodeAddress("127.0.0.1", server.getPort())) : Optional.empty());
+        ports = new PeerPorts(folder);
+        sender = ports.start(1);
+        receiver = ports.start(3);
+        sender.serveStreams(SeedSender.PARTITIONS, new SeedSender(this::offer, new Throttle(1L << 40)));
+        source = new SeedReceiver(CompletableFuture.completedFuture(receiver), SeedSender.PARTITIONS);
     }
 
     @AfterEach
     void stop() throws Exception {
-        server.shutdownNow().awaitTermination();
+        ports.close();
         executor.shutdownNow();
         log.close();
-    }
-
-    private Server serve() throws IOException {
-        return NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
-                .executor(executor)
-                .addService(new SeedService(this::offer, new Throttle(1L << 40), executor))
-                .build()
-                .start();
     }
 
     private void append(String value) throws IOException {
@@ -202,13 +201,13 @@ class GrpcSeedTest {
 
     @Test
     void anUnavailableSeedIsRefusedAndReleasesItsStream() throws Exception {
-        assertThatThrownBy(() -> source.open(1, new UUID(1, 1), 1))
-                .isInstanceOf(SeedUnavailableException.class)
-                .hasMessageContaining("no such seed");
-        assertThatThrownBy(() -> source.open(1, GROUP, 100)).isInstanceOf(SeedUnavailableException.class);
-        assertThatThrownBy(() -> source.open(2, GROUP, 1))
-                .isInstanceOf(SeedUnavailableException.class)
-                .hasMessageContaining("address of node 2");
+        assertThatThrownBy(() -> source.open(1, new UUID(1, 1), 1)).hasMessageContaining("no such seed");
+        assertThatThrownBy(() -> source.open(1, GROUP, 100)).hasMessageContaining("no such seed");
+        assertThatThrownBy(() -> source.open(2, GROUP, 1)).hasMessageContaining("address of n2");
+        try (var stream = receiver.open(1, SeedSender.PARTITIONS, DEADLINE)) {
+            stream.send(SeedRequest.getDefaultInstance());
+            assertThatThrownBy(stream::receive).hasMessageContaining("invalid group id");
+        }
         try (SeedSource.Session session = source.open(1, GROUP, 1)) {
             session.request("../" + SeedFile.CHECKPOINT, 0, 0);
             assertThatThrownBy(session::next).hasMessageContaining("not part of the seed");
@@ -224,12 +223,34 @@ class GrpcSeedTest {
             sessions.add(source.open(1, GROUP, 1));
         }
 
-        assertThatThrownBy(() -> source.open(1, GROUP, 1)).hasMessageContaining("as many seeds as it may");
+        assertThatThrownBy(() -> source.open(1, GROUP, 1)).hasMessageContaining("already sending 4 seeds");
 
         for (SeedSource.Session session : sessions) {
             session.close();
         }
         assertAllStreamsAreFree();
+    }
+
+    @Test
+    void aCheckpointLargerThanAFrameArrivesWhileAllStreamsForPartitionsAreTaken() throws Exception {
+        byte[] state = new byte[(21 << 20) + 1];
+        new Random(1).nextBytes(state);
+        sender.serveStreams(
+                SeedSender.METADATA,
+                new SeedSender(
+                        (group, index) -> SeedContent.ofCheckpoint(POSITION, ByteBuffer.wrap(state)), bytes -> true));
+        for (int i = 0; i < 4; i++) {
+            source.open(1, GROUP, 1);
+        }
+        var metadata = new SeedReceiver(CompletableFuture.completedFuture(receiver), SeedSender.METADATA);
+
+        try (var seeding = new ReplicaSeeding(
+                GROUP, folder.resolve("replica"), metadata, UNLIMITED_SPACE, executor, (dir, manifest, wanted) -> {})) {
+            await().atMost(DEADLINE).until(() -> seeding.ready(List.of(1), 1).isPresent());
+
+            assertThat(Arrays.equals(Files.readAllBytes(seeding.incoming().resolve(SeedFile.CHECKPOINT)), state))
+                    .isTrue();
+        }
     }
 
     private void assertAllStreamsAreFree() throws IOException {

@@ -1,0 +1,246 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.cluster.OffsetPosition;
+import io.raftlog.broker.group.LeaderQueries;
+import io.raftlog.broker.runtime.LeaderRedirect;
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.common.Futures;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.PartitionReplica.TimedOffset;
+import io.raftlog.peer.v1.LeaderQuery;
+import io.raftlog.peer.v1.LeaderQueryResponse;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.record.Record;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Queries the leaders of partitions, and serves such queries for other nodes on the Raft port. It finds a leader by
+ * following the redirects in errors.
+ *
+ * <p>Thread-safe.
+ */
+public final class LeaderQueryHandler implements LeaderQueries {
+    private static final PeerPort.Method<LeaderQuery, LeaderQueryResponse> METHOD =
+            new PeerPort.Method<>("leader-queries", LeaderQuery.parser(), LeaderQueryResponse.parser());
+
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(100);
+    private static final int MAX_ROUNDS = 10;
+
+    private final int self;
+    private final Supplier<MetadataImage> metadata;
+    private final PeerPort port;
+    private final ListOffsetsHandler listOffsets;
+    private final FetchHandler fetch;
+    private final RequestTimer timer;
+    private final Executor executor;
+
+    /** @param executor handles the queries and responses of other nodes */
+    public LeaderQueryHandler(
+            int self,
+            Supplier<MetadataImage> metadata,
+            PeerPort port,
+            ListOffsetsHandler listOffsets,
+            FetchHandler fetch,
+            RequestTimer timer,
+            Executor executor) {
+        this.self = self;
+        this.metadata = metadata;
+        this.port = port;
+        this.listOffsets = listOffsets;
+        this.fetch = fetch;
+        this.timer = timer;
+        this.executor = executor;
+    }
+
+    /** Serves the queries of other nodes while the gate is open. */
+    public PeerPort.Registration serve(ServingGate gate) {
+        return port.serveCalls(
+                METHOD,
+                query -> CompletableFuture.completedFuture(query)
+                        .thenComposeAsync(
+                                same -> gate.refusal()
+                                        .map(refusal -> new RequestException(refusal).<TimedOffset>toFuture())
+                                        .orElseGet(() -> queryLocally(query)),
+                                executor)
+                        .handle(LeaderQueryHandler::toResponse));
+    }
+
+    private static LeaderQueryResponse toResponse(@Nullable TimedOffset found, @Nullable Throwable failure) {
+        LeaderQueryResponse.Builder response = LeaderQueryResponse.newBuilder();
+        if (found != null) {
+            return response.setOffset(found.offset())
+                    .setTimestamp(found.timestamp())
+                    .build();
+        }
+        RequestException error = RequestException.find(Objects.requireNonNull(failure))
+                .orElseThrow(() -> new CompletionException(failure));
+        return response.setError(Protos.error(error)).build();
+    }
+
+    @Override
+    public CompletableFuture<TimedOffset> offset(PartitionId partition, OffsetPosition position) {
+        LeaderQuery.Builder query = LeaderQuery.newBuilder();
+        if (position instanceof OffsetPosition.Earliest) {
+            query.setEarliest(true);
+        } else if (position instanceof OffsetPosition.LastStable) {
+            query.setLastStable(true);
+        } else if (position instanceof OffsetPosition.AtTime at) {
+            query.setAtTimeMs(at.timestampMs());
+        } else {
+            throw new AssertionError(position);
+        }
+        return new Search(partition, query).start();
+    }
+
+    @Override
+    public CompletableFuture<Long> timestampAt(PartitionId partition, long offset) {
+        return new Search(partition, LeaderQuery.newBuilder().setAtOffset(offset))
+                .start()
+                .thenApply(TimedOffset::timestamp);
+    }
+
+    private CompletableFuture<TimedOffset> query(int node, LeaderQuery query) {
+        if (node == self) {
+            return queryLocally(query);
+        }
+        return port.call(node, METHOD, query, CALL_TIMEOUT)
+                // Leave the thread that reads the connection, because the next attempt may read files.
+                .handleAsync(
+                        (response, failure) -> {
+                            if (failure != null) {
+                                throw new CompletionException(Futures.cause(failure));
+                            } else if (response.hasError()) {
+                                throw Protos.exception(response.getError());
+                            }
+                            return new TimedOffset(response.getOffset(), response.getTimestamp());
+                        },
+                        executor);
+    }
+
+    private CompletableFuture<TimedOffset> queryLocally(LeaderQuery query) {
+        PartitionId partition = Protos.partitionId(query.getPartition());
+        return switch (query.getQueryCase()) {
+            case EARLIEST -> listOffsets.handle(partition, new OffsetPosition.Earliest());
+            case LAST_STABLE -> listOffsets.handle(partition, new OffsetPosition.LastStable());
+            case AT_TIME_MS -> listOffsets.handle(partition, new OffsetPosition.AtTime(query.getAtTimeMs()));
+            case AT_OFFSET -> readTimestamp(partition, query.getAtOffset());
+            case QUERY_NOT_SET -> throw RequestException.invalid("this node does not know this kind of query");
+        };
+    }
+
+    private CompletableFuture<TimedOffset> readTimestamp(PartitionId partition, long offset) {
+        return fetch.read(new FetchRequest(Duration.ZERO, 0, 1, List.of(new FetchRequest.Target(partition, offset, 1))))
+                .thenApply(reply -> {
+                    try (FetchReply<ByteBuffer> closing = reply) {
+                        FetchReply.Fetched<ByteBuffer> fetched =
+                                closing.partitions().get(0);
+                        if (fetched.failure().isPresent()) {
+                            throw fetched.failure().get();
+                        }
+                        return new TimedOffset(offset, timestampAt(fetched.batches(), offset));
+                    }
+                });
+    }
+
+    private static long timestampAt(ByteBuffer batches, long offset) {
+        for (RecordBatch batch : RecordBatches.in(batches)) {
+            for (Record record : batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
+                if (record.offset() >= offset) {
+                    return record.timestamp();
+                }
+            }
+            if (batch.count() == 0 && batch.nextOffset() > offset && batch.maxTimestamp() >= 0) {
+                // An empty batch with a timestamp stands for a transaction marker. Compacted batches have none.
+                return batch.maxTimestamp();
+            }
+        }
+        return -1;
+    }
+
+    /** One query, which is retried on the replicas until the leader responds. */
+    private final class Search {
+        private final PartitionId partition;
+        private final LeaderQuery query;
+        private final CompletableFuture<TimedOffset> result = new CompletableFuture<>();
+        private final List<Integer> candidates = new ArrayList<>();
+        private int round;
+
+        Search(PartitionId partition, LeaderQuery.Builder query) {
+            this.partition = partition;
+            this.query = query.setPartition(Protos.partitionId(partition)).build();
+        }
+
+        CompletableFuture<TimedOffset> start() {
+            startRound();
+            return result;
+        }
+
+        private List<Integer> replicas() {
+            return metadata
+                    .get()
+                    .topic(partition.topicId())
+                    .filter(topic -> partition.partition() < topic.partitions().size())
+                    .map(topic -> topic.partitions().get(partition.partition()).replicas())
+                    .orElse(List.of())
+                    .stream()
+                    .filter(node -> node != self)
+                    .toList();
+        }
+
+        private void send(int node, boolean followHint) {
+            CompletableFuture.completedFuture(node)
+                    .thenCompose(to -> query(to, query))
+                    .whenComplete((value, thrown) -> {
+                        if (thrown == null) {
+                            result.complete(value);
+                            return;
+                        }
+                        RequestException failure = RequestException.find(thrown)
+                                .orElseGet(() -> new RequestException(
+                                        ErrorCode.READ_UNAVAILABLE,
+                                        "node " + node + " did not respond for partition " + partition + ": " + thrown,
+                                        "see which nodes run: raftlog cluster health"));
+                        Optional<Integer> leader = failure.leader().map(LeaderRedirect::nodeId);
+                        if (!failure.code().retriable()) {
+                            result.completeExceptionally(failure);
+                        } else if (followHint && leader.isPresent() && leader.get() != node) {
+                            send(leader.get(), false);
+                        } else {
+                            next(failure);
+                        }
+                    });
+        }
+
+        private void next(RequestException last) {
+            if (!candidates.isEmpty()) {
+                send(candidates.remove(0), true);
+            } else if (++round < MAX_ROUNDS) {
+                timer.after(RETRY_BACKOFF, this::startRound);
+            } else {
+                result.completeExceptionally(last);
+            }
+        }
+
+        private void startRound() {
+            candidates.addAll(replicas());
+            send(self, true);
+        }
+    }
+}

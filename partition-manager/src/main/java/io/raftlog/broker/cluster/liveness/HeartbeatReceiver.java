@@ -1,0 +1,122 @@
+package io.raftlog.broker.cluster.liveness;
+
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PartitionId;
+import io.raftlog.peer.v1.Heartbeat;
+import io.raftlog.peer.v1.WatchRequest;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RemoteFailureException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives the heartbeats of one node on a dedicated thread. When the stream ends, the thread reconnects at once,
+ * because a refused connection proves that the node's process has ended.
+ *
+ * <p>Thread-safe.
+ */
+final class HeartbeatReceiver implements AutoCloseable {
+    /** The first backoff is short, because a dying process may still accept one connection before its port closes. */
+    private static final long MIN_BACKOFF_MS = 10;
+
+    private static final long MAX_BACKOFF_MS = 200;
+
+    private final PeerPort port;
+    private final int node;
+    private final WatchRequest request;
+    private final Duration readTimeout;
+    private final PeerLinks.Listener listener;
+    private volatile PeerPort.@Nullable Stream<WatchRequest, Heartbeat> stream;
+    private volatile boolean closed;
+
+    /** The delay before the next connection attempt. Confined to the receiving thread. */
+    private long backoffMs;
+
+    private HeartbeatReceiver(
+            PeerPort port, int node, String clusterId, Duration readTimeout, PeerLinks.Listener listener) {
+        this.port = port;
+        this.node = node;
+        this.request = WatchRequest.newBuilder().setClusterId(clusterId).build();
+        this.readTimeout = readTimeout;
+        this.listener = listener;
+    }
+
+    /** @param readTimeout a stream that is silent for this long is reopened */
+    static HeartbeatReceiver start(
+            PeerPort port, int node, String clusterId, Duration readTimeout, PeerLinks.Listener listener) {
+        var receiver = new HeartbeatReceiver(port, node, clusterId, readTimeout, listener);
+        DaemonThreads.start("raftlog-heartbeats-" + node, receiver::run);
+        return receiver;
+    }
+
+    private void run() {
+        while (!closed) {
+            try {
+                receive();
+            } catch (IOException | RuntimeException e) {
+                if (!closed) {
+                    report(e);
+                }
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(backoffMs));
+            backoffMs = Math.min(Math.max(2 * backoffMs, MIN_BACKOFF_MS), MAX_BACKOFF_MS);
+        }
+    }
+
+    private void receive() throws IOException {
+        stream = null;
+        try (var opened = port.open(node, HeartbeatSender.METHOD, readTimeout)) {
+            stream = opened;
+            opened.send(request);
+            for (boolean first = true; !closed; first = false) {
+                listener.beat(node, decode(opened.receive(), first));
+                backoffMs = 0;
+            }
+        }
+    }
+
+    private void report(Exception failure) {
+        if (failure instanceof ConnectException) {
+            listener.refused(node, "nothing listens at its Raft port");
+        } else if (failure instanceof RemoteFailureException && stream == null) {
+            listener.refused(node, "it is starting or stopping");
+        } else {
+            listener.broken(node, "lost the connection to its Raft port: " + failure);
+        }
+    }
+
+    private static PeerLinks.Beat decode(Heartbeat heartbeat, boolean first) {
+        Map<PartitionId, Integer> epochs = new HashMap<>();
+        heartbeat
+                .getLeadershipsList()
+                .forEach(led -> epochs.put(Protos.partitionId(led.getPartition()), led.getEpoch()));
+        return new PeerLinks.Beat(
+                heartbeat.getIncarnation(),
+                heartbeat.getTakesNoRecords(),
+                heartbeat.getTimeMs(),
+                heartbeat.getMetadataVersion(),
+                new ReportedLeaders.Report(first, epochs),
+                Optional.of(heartbeat.getKafkaAddress())
+                        .filter(address -> !address.isEmpty())
+                        .map(NodeAddress::parse),
+                heartbeat.getNewestLevel());
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        var open = stream;
+        if (open != null) {
+            open.close();
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.raftlog.broker.cluster.liveness;
+
+import io.raftlog.broker.runtime.Protos;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PartitionId;
+import io.raftlog.peer.v1.Heartbeat;
+import io.raftlog.peer.v1.WatchRequest;
+import io.raftlog.raft.PeerPort;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends this node's heartbeats to each node that watches it. Each stream has its own thread, so that a node that does
+ * not read delays no heartbeat to the others.
+ *
+ * <p>Thread-safe.
+ */
+public final class HeartbeatSender implements PeerPort.StreamHandler<WatchRequest, Heartbeat> {
+    public static final PeerPort.Method<WatchRequest, Heartbeat> METHOD =
+            new PeerPort.Method<>("heartbeats", WatchRequest.parser(), Heartbeat.parser());
+
+    private final String clusterId;
+    private final long intervalNanos;
+    private final Supplier<PeerLinks.Beat> state;
+
+    /** The state that all streams send in the interval with the number {@link #cachedTick}. Guarded by this. */
+    private PeerLinks.@Nullable Beat cached;
+
+    private long cachedTick;
+
+    /** @param state returns this node's state, with all partitions that it leads; must not block */
+    public HeartbeatSender(String clusterId, Duration interval, Supplier<PeerLinks.Beat> state) {
+        this.clusterId = clusterId;
+        this.intervalNanos = interval.toNanos();
+        this.state = state;
+    }
+
+    @Override
+    public void serve(PeerPort.Stream<Heartbeat, WatchRequest> stream) throws IOException {
+        if (!stream.receive().getClusterId().equals(clusterId)) {
+            throw new IOException("this node belongs to cluster " + clusterId);
+        }
+        Map<PartitionId, Integer> reported = Map.of();
+        while (true) {
+            PeerLinks.Beat beat = currentState();
+            stream.send(encode(beat, reported));
+            reported = beat.leads().epochs();
+            // All streams wake at the start of an interval, so that they share one reading of the state.
+            LockSupport.parkNanos(intervalNanos - Math.floorMod(System.nanoTime(), intervalNanos));
+        }
+    }
+
+    private synchronized PeerLinks.Beat currentState() {
+        long tick = Math.floorDiv(System.nanoTime(), intervalNanos);
+        if (cached == null || tick != cachedTick) {
+            cached = state.get();
+            cachedTick = tick;
+        }
+        return cached;
+    }
+
+    /** @param reported the leader epochs that the receiver already knows */
+    private static Heartbeat encode(PeerLinks.Beat beat, Map<PartitionId, Integer> reported) {
+        Heartbeat.Builder heartbeat = Heartbeat.newBuilder()
+                .setIncarnation(beat.incarnation())
+                .setTakesNoRecords(beat.takesNoRecords())
+                .setTimeMs(beat.timeMs())
+                .setMetadataVersion(beat.metadataVersion())
+                .setKafkaAddress(beat.kafkaAddress().map(NodeAddress::toString).orElse(""))
+                .setNewestLevel(beat.newestLevel());
+        Map<PartitionId, Integer> epochs = beat.leads().epochs();
+        epochs.forEach((partition, epoch) -> {
+            if (!epoch.equals(reported.get(partition))) {
+                heartbeat
+                        .addLeadershipsBuilder()
+                        .setPartition(Protos.partitionId(partition))
+                        .setEpoch(epoch);
+            }
+        });
+        reported.keySet().stream()
+                .filter(partition -> !epochs.containsKey(partition))
+                .forEach(lost -> heartbeat.addLeadershipsBuilder().setPartition(Protos.partitionId(lost)));
+        return heartbeat.build();
+    }
+}

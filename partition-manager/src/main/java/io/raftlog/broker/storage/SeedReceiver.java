@@ -1,0 +1,94 @@
+package io.raftlog.broker.storage;
+
+import io.raftlog.partition.seed.SeedChunk;
+import io.raftlog.partition.seed.SeedFile;
+import io.raftlog.partition.seed.SeedManifest;
+import io.raftlog.partition.seed.SeedRejectedException;
+import io.raftlog.partition.seed.SeedSource;
+import io.raftlog.partition.seed.SeedUnavailableException;
+import io.raftlog.peer.v1.SeedRequest;
+import io.raftlog.peer.v1.SeedResponse;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.PeerPort;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Receives seeds from the {@link SeedSender} of other nodes.
+ *
+ * <p>Thread-safe.
+ *
+ * @param port completes when the Raft server has started; replicas are opened before that
+ */
+public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<SeedRequest, SeedResponse> method)
+        implements SeedSource {
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+
+    @Override
+    public Session open(int nodeId, UUID groupId, long atLeastIndex) throws IOException {
+        if (!port.isDone()) {
+            throw new SeedUnavailableException("this node is still starting");
+        }
+        var stream = port.join().open(nodeId, method, READ_TIMEOUT);
+        try {
+            stream.send(SeedRequest.newBuilder()
+                    .setOpen(SeedRequest.Open.newBuilder()
+                            .setGroupId(ByteStrings.of(groupId))
+                            .setAtLeastIndex(atLeastIndex))
+                    .build());
+            return new StreamSession(stream, decode(stream.receive().getManifest()));
+        } catch (IOException | RuntimeException e) {
+            stream.close();
+            throw e;
+        }
+    }
+
+    private static SeedManifest decode(SeedResponse.Manifest manifest) throws SeedRejectedException {
+        try {
+            return new SeedManifest(
+                    new EntryPosition(manifest.getTerm(), manifest.getIndex()),
+                    manifest.getEndOffset(),
+                    manifest.getFilesList().stream()
+                            .map(file -> new SeedFile(file.getName(), file.getSizeBytes()))
+                            .toList());
+        } catch (IllegalArgumentException e) {
+            throw new SeedRejectedException("invalid manifest: " + e.getMessage(), e);
+        }
+    }
+
+    private record StreamSession(PeerPort.Stream<SeedRequest, SeedResponse> stream, SeedManifest manifest)
+            implements Session {
+        @Override
+        public void request(String name, long heldBytes, int heldCrc) throws IOException {
+            stream.send(SeedRequest.newBuilder()
+                    .setRead(SeedRequest.Read.newBuilder()
+                            .setName(name)
+                            .setHeldBytes(heldBytes)
+                            .setHeldCrc(heldCrc))
+                    .build());
+        }
+
+        @Override
+        public SeedChunk next() throws IOException {
+            SeedResponse response = stream.receive();
+            if (!response.hasChunk()) {
+                throw new SeedRejectedException("expected a chunk, but got " + response.getResponseCase());
+            }
+            SeedResponse.Chunk chunk = response.getChunk();
+            return new SeedChunk(
+                    chunk.getPosition(),
+                    chunk.getData().asReadOnlyByteBuffer(),
+                    chunk.getCrc(),
+                    chunk.getLast(),
+                    chunk.getFileCrc());
+        }
+
+        @Override
+        public void close() {
+            stream.close();
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package io.raftlog.broker.storage;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.raftlog.log.disk.IoThrottle;
+import io.raftlog.partition.seed.SeedChunk;
+import io.raftlog.partition.seed.SeedContent;
+import io.raftlog.partition.seed.SeedManifest;
+import io.raftlog.partition.seed.SeedOffers;
+import io.raftlog.partition.seed.SeedReader;
+import io.raftlog.partition.seed.SeedRejectedException;
+import io.raftlog.partition.seed.SeedUnavailableException;
+import io.raftlog.peer.v1.SeedRequest;
+import io.raftlog.peer.v1.SeedResponse;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.raft.PeerPort;
+import java.io.IOException;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Sends the files of this node's replicas to other nodes, one seed on each stream. Every failure is reported to the
+ * receiver, which logs it and retries.
+ *
+ * <p>Thread-safe.
+ */
+public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, SeedResponse> {
+    public static final PeerPort.Method<SeedRequest, SeedResponse> PARTITIONS =
+            new PeerPort.Method<>("partition-seeds", SeedRequest.parser(), SeedResponse.parser());
+
+    /** The metadata has its own method, so that a joining node does not wait for the seeds of large partitions. */
+    public static final PeerPort.Method<SeedRequest, SeedResponse> METADATA =
+            new PeerPort.Method<>("metadata-seeds", SeedRequest.parser(), SeedResponse.parser());
+
+    /** Each stream keeps files open and prevents their deletion. */
+    private static final int MAX_STREAMS = 4;
+
+    private final SeedOffers offers;
+    private final IoThrottle throttle;
+    private final Semaphore permits = new Semaphore(MAX_STREAMS);
+
+    public SeedSender(SeedOffers offers, IoThrottle throttle) {
+        this.offers = offers;
+        this.throttle = throttle;
+    }
+
+    /** Serves requests until the receiver closes the stream. */
+    @Override
+    public void serve(PeerPort.Stream<SeedResponse, SeedRequest> stream) throws IOException {
+        SeedRequest.Open open = stream.receive().getOpen();
+        if (!permits.tryAcquire()) {
+            throw new SeedUnavailableException("this node is already sending " + MAX_STREAMS + " seeds");
+        }
+        try (SeedContent seed = offer(open)) {
+            stream.send(encode(seed.manifest()));
+            var reader = new SeedReader(seed);
+            while (true) {
+                sendFile(stream.receive(), reader, stream);
+            }
+        } finally {
+            permits.release();
+        }
+    }
+
+    private SeedContent offer(SeedRequest.Open request) throws IOException {
+        try {
+            return offers.offer(ByteStrings.uuid(request.getGroupId()), request.getAtLeastIndex());
+        } catch (IllegalArgumentException e) {
+            throw new SeedRejectedException("invalid group id: " + e.getMessage(), e);
+        }
+    }
+
+    private void sendFile(SeedRequest request, SeedReader reader, PeerPort.Stream<SeedResponse, SeedRequest> stream)
+            throws IOException {
+        if (!request.hasRead()) {
+            throw new SeedRejectedException("expected a request for a file, but got " + request.getRequestCase());
+        }
+        SeedRequest.Read read = request.getRead();
+        reader.begin(read.getName(), read.getHeldBytes(), read.getHeldCrc());
+        while (!reader.atEnd()) {
+            SeedChunk chunk = reader.next();
+            throttle.acquire(chunk.bytes().remaining());
+            stream.send(SeedResponse.newBuilder()
+                    .setChunk(SeedResponse.Chunk.newBuilder()
+                            .setPosition(chunk.position())
+                            // The chunk's buffer is never modified, so it need not be copied.
+                            .setData(UnsafeByteOperations.unsafeWrap(chunk.bytes()))
+                            .setCrc(chunk.crc())
+                            .setLast(chunk.last())
+                            .setFileCrc(chunk.fileCrc()))
+                    .build());
+        }
+    }
+
+    private static SeedResponse encode(SeedManifest manifest) {
+        var message = SeedResponse.Manifest.newBuilder()
+                .setTerm(manifest.position().term())
+                .setIndex(manifest.position().index())
+                .setEndOffset(manifest.endOffset());
+        manifest.files()
+                .forEach(file -> message.addFilesBuilder().setName(file.name()).setSizeBytes(file.sizeBytes()));
+        return SeedResponse.newBuilder().setManifest(message).build();
+    }
+}

@@ -1,0 +1,63 @@
+package io.raftlog.broker.runtime;
+
+import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.FailStop;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.host.RaftHost;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** The real Raft ports of nodes that have no Raft groups. The nodes know each other's addresses. */
+public final class PeerPorts implements AutoCloseable {
+    /** A port on which every call fails, as if all other nodes were down. */
+    public static final PeerPort DISCONNECTED = (PeerPort) Proxy.newProxyInstance(
+            PeerPort.class.getClassLoader(),
+            new Class<?>[] {PeerPort.class},
+            (proxy, method, arguments) -> CompletableFuture.failedFuture(new IOException("the node is down")));
+
+    private static final FailStop FAIL = (reason, cause) -> {
+        throw new AssertionError(reason, cause);
+    };
+
+    private final Path folder;
+    private final Map<RaftMember, RaftHost> hosts = new HashMap<>();
+
+    public PeerPorts(Path folder) {
+        this.folder = folder;
+    }
+
+    /** Starts a node on a free port. */
+    public PeerPort start(int nodeId) throws IOException {
+        var config = new RaftHost.Config(
+                nodeId, folder.resolve("port-" + nodeId), new NodeAddress("127.0.0.1", 0), Duration.ofSeconds(1), FAIL);
+        RaftHost host = RaftHost.start(config, group -> {
+            throw new AssertionError(group);
+        });
+        int bound = host.raftServer().getServerRpc().getInetSocketAddress().getPort();
+        hosts.put(new RaftMember(nodeId, new NodeAddress("127.0.0.1", bound)), host);
+        hosts.values().forEach(each -> hosts.keySet().forEach(each.peers().port()::addNode));
+        return host.peers().port();
+    }
+
+    public void stop(int nodeId) throws IOException {
+        for (var node : Map.copyOf(hosts).entrySet()) {
+            if (node.getKey().nodeId() == nodeId) {
+                hosts.remove(node.getKey());
+                node.getValue().close();
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (RaftHost host : hosts.values()) {
+            host.close();
+        }
+    }
+}

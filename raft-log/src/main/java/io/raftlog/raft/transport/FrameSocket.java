@@ -1,0 +1,90 @@
+package io.raftlog.raft.transport;
+
+import java.io.BufferedInputStream;
+import java.io.Closeable;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A TCP connection between two nodes that carries frames. A failed write closes the connection.
+ *
+ * <p>One thread reads. Any thread may write or close.
+ */
+final class FrameSocket implements Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameSocket.class);
+    static final int CONNECT_TIMEOUT_MS = 1000;
+    private static final int BUFFER_BYTES = 64 << 10;
+
+    private final Socket socket;
+    private final DataInputStream in;
+    private final FrameWriter writer;
+    private volatile @Nullable IOException writeFailure;
+
+    FrameSocket(Socket socket) throws IOException {
+        socket.setTcpNoDelay(true);
+        this.socket = socket;
+        this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES));
+        this.writer = new FrameWriter(socket.getOutputStream(), failure -> {
+            writeFailure = failure;
+            close();
+        });
+    }
+
+    /** Connects and sends the {@link Preamble}. Blocks for at most a second after the name is resolved. */
+    static FrameSocket connect(InetSocketAddress address) throws IOException {
+        var socket = new Socket();
+        try {
+            // Resolve the host name for each connection, because its address may have changed.
+            socket.connect(new InetSocketAddress(address.getHostString(), address.getPort()), CONNECT_TIMEOUT_MS);
+            var connection = new FrameSocket(socket);
+            Preamble.write(socket.getOutputStream());
+            return connection;
+        } catch (IOException | RuntimeException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    /** @param timeout zero for no timeout */
+    void setReadTimeout(Duration timeout) throws IOException {
+        socket.setSoTimeout(Math.toIntExact(timeout.toMillis()));
+    }
+
+    /** Blocks until a whole frame is read. If a failed write has closed the connection, throws that failure. */
+    Frame read() throws IOException {
+        try {
+            return Frame.readFrom(in);
+        } catch (IOException e) {
+            IOException cause = writeFailure;
+            throw cause == null ? e : cause;
+        }
+    }
+
+    FrameWriter writer() {
+        return writer;
+    }
+
+    /** Like {@link FrameWriter#write}, but throws if the connection is broken. */
+    void write(Frame frame) throws IOException {
+        writer.write(frame);
+        IOException failure = writeFailure;
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            LOG.debug("cannot close the connection to {}", socket.getRemoteSocketAddress(), e);
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package io.raftlog.raft.transport;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.RemoteFailureException;
+import io.raftlog.raft.ratis.PeerIds;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+
+/**
+ * Implements {@link PeerPort} with frames.
+ *
+ * <pre>
+ * call     CALL: name length (1 byte), method name, request ─►   ◄─ REPLY: response, or FAILED
+ * stream   STREAM: method name ─►                                ◄─ REPLY: id of the node, or FAILED
+ *          MESSAGE ─►                                            ◄─ MESSAGE, or FAILED
+ * </pre>
+ *
+ * <p>Thread-safe.
+ */
+final class PeerMethods implements PeerPort {
+    private static final Duration SENDER_KEEP_ALIVE = Duration.ofSeconds(5);
+
+    private final Peers peers;
+    private final Map<String, Function<ByteString, CompletableFuture<Frame.Payload>>> calls = new ConcurrentHashMap<>();
+    private final Map<String, Streams<?, ?>> streams = new ConcurrentHashMap<>();
+
+    /** One thread for each node sends its calls, because connecting and writing may block. */
+    private final Map<RaftPeerId, Executor> senders = new ConcurrentHashMap<>();
+
+    PeerMethods(Peers peers) {
+        this.peers = peers;
+    }
+
+    @Override
+    public void addNode(RaftMember node) {
+        peers.setAddress(PeerIds.of(node.nodeId()), node.address());
+    }
+
+    @Override
+    public <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> call(
+            int nodeId, Method<Q, R> method, Q request, Duration timeout) {
+        RaftPeerId node = PeerIds.of(nodeId);
+        ByteString name = ByteString.copyFromUtf8(method.name());
+        var payload = new Frame.Payload.Bytes(ByteString.copyFrom(new byte[] {(byte) name.size()})
+                .concat(name)
+                .concat(encode(request)));
+        return CompletableFuture.supplyAsync(
+                        () -> peers.callMethod(node, payload), senders.computeIfAbsent(node, PeerMethods::newSender))
+                .thenCompose(reply -> reply)
+                .thenApply(reply -> parseUnchecked(method.responses(), reply))
+                .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static Executor newSender(RaftPeerId node) {
+        return new ThreadPoolExecutor(
+                0,
+                1,
+                SENDER_KEEP_ALIVE.toMillis(),
+                TimeUnit.MILLISECONDS,
+                new LinkedBlockingQueue<>(),
+                DaemonThreads.named("raft-calls-to-" + node));
+    }
+
+    @Override
+    public <Q extends MessageLite, R extends MessageLite> Registration serveCalls(
+            Method<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
+        calls.put(
+                method.name(),
+                request -> handler.apply(parseUnchecked(method.requests(), request))
+                        .thenApply(response -> new Frame.Payload.Bytes(encode(response))));
+        return () -> calls.remove(method.name());
+    }
+
+    /** Handles the payload of a {@link FrameKind#CALL} frame. */
+    CompletableFuture<Frame.Payload> handleCall(ByteString payload) throws IOException {
+        int nameEnd = payload.isEmpty() ? 1 : 1 + Byte.toUnsignedInt(payload.byteAt(0));
+        if (nameEnd > payload.size()) {
+            throw new IOException("the call ends within the name of its method");
+        }
+        return handlerOf(calls, payload.substring(1, nameEnd)).apply(payload.substring(nameEnd));
+    }
+
+    @Override
+    public <Q extends MessageLite, R extends MessageLite> Stream<Q, R> open(
+            int nodeId, Method<Q, R> method, Duration readTimeout) throws IOException {
+        RaftPeerId node = PeerIds.of(nodeId);
+        FrameSocket socket = FrameSocket.connect(peers.addressOf(node));
+        try {
+            socket.setReadTimeout(readTimeout);
+            socket.write(Frame.ofText(FrameKind.STREAM, 0, method.name()));
+            PeerConnection.checkIdentity(node.toString(), read(socket, FrameKind.REPLY, node.toString()));
+            return new SocketStream<>(socket, method.responses(), node.toString());
+        } catch (IOException | RuntimeException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    @Override
+    public <Q extends MessageLite, R extends MessageLite> Registration serveStreams(
+            Method<Q, R> method, StreamHandler<Q, R> handler) {
+        var served = new Streams<>(method, handler, ConcurrentHashMap.newKeySet());
+        streams.put(method.name(), served);
+        return () -> {
+            streams.remove(method.name());
+            served.open().forEach(FrameSocket::close);
+        };
+    }
+
+    /** Serves a connection that began with a {@link FrameKind#STREAM} frame, until the stream ends. */
+    void serveStream(RaftPeerId self, ByteString name, FrameSocket socket) throws IOException {
+        Streams<?, ?> served = handlerOf(streams, name);
+        served.open().add(socket);
+        try {
+            // Look the method up again, because a registration that was closed meanwhile has missed this socket.
+            handlerOf(streams, name);
+            socket.write(Frame.ofText(FrameKind.REPLY, 0, self.toString()));
+            served.serve(socket);
+        } finally {
+            served.open().remove(socket);
+        }
+    }
+
+    private static <T> T handlerOf(Map<String, T> handlers, ByteString name) throws IOException {
+        T handler = handlers.get(name.toStringUtf8());
+        if (handler == null) {
+            throw new IOException("this node does not serve the method: it is starting, stopping, or an older version");
+        }
+        return handler;
+    }
+
+    /** The handler of a method and the streams that it is serving. */
+    private record Streams<Q extends MessageLite, R extends MessageLite>(
+            Method<Q, R> method, StreamHandler<Q, R> handler, Set<FrameSocket> open) {
+        void serve(FrameSocket socket) throws IOException {
+            handler.serve(new SocketStream<>(socket, method.requests(), "the caller"));
+        }
+    }
+
+    private record SocketStream<S extends MessageLite, R>(FrameSocket socket, Parser<R> parser, String peer)
+            implements Stream<S, R> {
+        @Override
+        public void send(S message) throws IOException {
+            socket.write(new Frame(FrameKind.MESSAGE, 0, new Frame.Payload.Bytes(encode(message))));
+        }
+
+        @Override
+        public R receive() throws IOException {
+            return parse(parser, read(socket, FrameKind.MESSAGE, peer));
+        }
+
+        @Override
+        public void close() {
+            socket.close();
+        }
+    }
+
+    private static ByteString read(FrameSocket socket, FrameKind expected, String peer) throws IOException {
+        Frame frame = socket.read();
+        if (frame.kind() == FrameKind.FAILED) {
+            throw new RemoteFailureException(peer, frame.bytes().toStringUtf8());
+        } else if (frame.kind() != expected) {
+            throw new IOException(peer + " sent a " + frame.kind() + " frame instead of " + expected);
+        }
+        return frame.bytes();
+    }
+
+    /** Frames use the protobuf library that is shaded into Ratis, so a message is serialized in advance. */
+    private static ByteString encode(MessageLite message) {
+        return UnsafeByteOperations.unsafeWrap(message.toByteArray());
+    }
+
+    private static <T> T parse(Parser<T> parser, ByteString bytes) throws InvalidProtocolBufferException {
+        return parser.parseFrom(bytes.toByteArray());
+    }
+
+    private static <T> T parseUnchecked(Parser<T> parser, ByteString bytes) {
+        try {
+            return parse(parser, bytes);
+        } catch (InvalidProtocolBufferException e) {
+            throw new CompletionException(e);
+        }
+    }
+}

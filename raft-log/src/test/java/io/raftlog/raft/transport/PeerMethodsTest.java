@@ -1,0 +1,206 @@
+package io.raftlog.raft.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.BytesValue;
+import com.google.protobuf.StringValue;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.RemoteFailureException;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Calls and streams between two nodes over real connections. */
+class PeerMethodsTest {
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final PeerPort.Method<StringValue, StringValue> ECHO =
+            new PeerPort.Method<>("echo", StringValue.parser(), StringValue.parser());
+
+    private final PeerTransport local = PeerTransportTest.transportOf("n1", new CompletableFuture<>());
+    private final PeerTransport remote = PeerTransportTest.transportOf("n2", new CompletableFuture<>());
+    private final PeerPort port = local.port();
+
+    @BeforeEach
+    void start() throws IOException {
+        remote.start();
+        port.addNode(member(2, remote.getInetSocketAddress().getPort()));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        local.close();
+        remote.close();
+    }
+
+    @Test
+    void aPendingCallDoesNotDelayOthers() {
+        var slow = new CompletableFuture<StringValue>();
+        remote.port()
+                .serveCalls(
+                        ECHO,
+                        request ->
+                                request.getValue().equals("slow") ? slow : CompletableFuture.completedFuture(request));
+
+        var first = port.call(2, ECHO, StringValue.of("slow"), DEADLINE);
+        assertThat(echo("fast")).succeedsWithin(DEADLINE).isEqualTo(StringValue.of("fast"));
+        slow.complete(StringValue.of("done"));
+
+        assertThat(first).succeedsWithin(DEADLINE).isEqualTo(StringValue.of("done"));
+    }
+
+    @Test
+    void aCallOfAnUnknownMethodOrWithAnInvalidRequestFailsAlone() {
+        assertThat(echo("early")).failsWithin(DEADLINE).withThrowableThat().withMessageContaining("does not serve");
+        remote.port().serveCalls(ECHO, CompletableFuture::completedFuture);
+        var mistyped = new PeerPort.Method<>(ECHO.name(), BytesValue.parser(), StringValue.parser());
+        var invalidUtf8 = BytesValue.of(com.google.protobuf.ByteString.copyFrom(new byte[] {-1}));
+
+        assertThat(port.call(2, mistyped, invalidUtf8, DEADLINE))
+                .failsWithin(DEADLINE)
+                .withThrowableThat()
+                .withCauseInstanceOf(RemoteFailureException.class);
+        assertThat(echo("valid")).succeedsWithin(DEADLINE);
+    }
+
+    /** The failure detector makes calls, and must keep running while a node accepts connections but is frozen. */
+    @Test
+    void aCallToAFrozenNodeTimesOutWithoutBlockingTheCaller() throws IOException {
+        try (var frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port.addNode(member(2, frozen.getLocalPort()));
+
+            assertThat(port.call(2, ECHO, StringValue.of("hello"), Duration.ofMillis(1)))
+                    .failsWithin(DEADLINE)
+                    .withThrowableThat()
+                    .withCauseInstanceOf(TimeoutException.class);
+        }
+    }
+
+    /** A large append takes long to send. Behind it, a heartbeat would be late and the node would be suspected. */
+    @Test
+    void raftsMessagesCallsAndStreamsUseSeparateConnections() throws IOException {
+        List<Socket> connections = new ArrayList<>();
+        try (var listener = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            listener.setSoTimeout(Math.toIntExact(DEADLINE.toMillis()));
+            var address = (InetSocketAddress) listener.getLocalSocketAddress();
+            RaftPeer peer =
+                    RaftPeer.newBuilder().setId("n2").setAddress(address).build();
+            port.addNode(member(2, address.getPort()));
+
+            CompletableFuture.runAsync(() -> local.propose(peer, ByteString.EMPTY));
+            assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.PROPOSE);
+            echo("hello");
+            assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.CALL);
+            CompletableFuture.runAsync(() -> assertThatThrownBy(() -> port.open(2, ECHO, DEADLINE)));
+            assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.STREAM);
+        } finally {
+            for (Socket connection : connections) {
+                connection.close();
+            }
+        }
+    }
+
+    /** Accepts a connection as node 2, and returns the kind of its first frame other than IDENTIFY. */
+    private static FrameKind firstRequest(ServerSocket listener, List<Socket> connections) throws IOException {
+        Socket connection = listener.accept();
+        connections.add(connection);
+        var in = new DataInputStream(connection.getInputStream());
+        Preamble.check(in);
+        Frame frame = Frame.readFrom(in);
+        if (frame.kind() == FrameKind.IDENTIFY) {
+            new FrameSocket(connection).write(Frame.ofText(FrameKind.REPLY, frame.call(), "n2"));
+            frame = Frame.readFrom(in);
+        }
+        return frame.kind();
+    }
+
+    @Test
+    void aStreamDeliversItsMessagesInOrderAndThenTheHandlersFailure() throws IOException {
+        remote.port().serveStreams(ECHO, stream -> {
+            stream.send(stream.receive());
+            stream.send(StringValue.of("second"));
+            throw new IOException("the disk is broken");
+        });
+
+        try (var stream = port.open(2, ECHO, DEADLINE)) {
+            stream.send(StringValue.of("first"));
+
+            assertThat(stream.receive().getValue()).isEqualTo("first");
+            assertThat(stream.receive().getValue()).isEqualTo("second");
+            assertThatThrownBy(stream::receive)
+                    .isInstanceOf(RemoteFailureException.class)
+                    .hasMessageContaining("the disk is broken");
+        }
+    }
+
+    @Test
+    void closingAStreamEndsItsHandler() throws IOException {
+        var ended = new CompletableFuture<IOException>();
+        remote.port().serveStreams(ECHO, stream -> {
+            try {
+                stream.receive();
+            } catch (IOException e) {
+                ended.complete(e);
+            }
+        });
+
+        port.open(2, ECHO, DEADLINE).close();
+
+        assertThat(ended).succeedsWithin(DEADLINE).isInstanceOf(EOFException.class);
+    }
+
+    /** The failure detector treats each of these failures differently. */
+    @Test
+    void theExceptionOfAStreamShowsTheStateOfTheNode() throws IOException {
+        PeerPort.Registration served = remote.port().serveStreams(ECHO, PeerPort.Stream::receive);
+        try (var stream = port.open(2, ECHO, DEADLINE)) {
+            served.close();
+            assertThatThrownBy(stream::receive).isInstanceOf(EOFException.class);
+        }
+        assertThatThrownBy(() -> port.open(2, ECHO, DEADLINE)).isInstanceOf(RemoteFailureException.class);
+
+        remote.close();
+        assertThatThrownBy(() -> port.open(2, ECHO, DEADLINE)).isInstanceOf(ConnectException.class);
+
+        try (var frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port.addNode(member(2, frozen.getLocalPort()));
+            assertThatThrownBy(() -> port.open(2, ECHO, Duration.ofMillis(1)))
+                    .isInstanceOf(SocketTimeoutException.class);
+        }
+    }
+
+    /** Nodes may have swapped addresses. The heartbeats of another node must not keep a dead node alive. */
+    @Test
+    void aStreamToAnotherNodeAtTheAddressIsRejected() {
+        remote.port().serveStreams(ECHO, PeerPort.Stream::receive);
+        port.addNode(member(3, remote.getInetSocketAddress().getPort()));
+
+        assertThatThrownBy(() -> port.open(3, ECHO, DEADLINE)).hasMessage("that is the address of node n2");
+    }
+
+    private CompletableFuture<StringValue> echo(String text) {
+        return port.call(2, ECHO, StringValue.of(text), DEADLINE);
+    }
+
+    private static RaftMember member(int nodeId, int port) {
+        return new RaftMember(nodeId, new NodeAddress("127.0.0.1", port));
+    }
+}
