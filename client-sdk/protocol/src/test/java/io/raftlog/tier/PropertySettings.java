@@ -27,7 +27,10 @@ public final class PropertySettings implements AroundPropertyHook {
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         PropertyAttributes attributes = context.attributes();
         int tries = attributes.tries().orElse(JQWIK_DEFAULT);
-        attributes.setTries(Math.max(Math.min(tries, MIN_TRIES), tries * PERCENT / 100));
+        // An example has one try. Its fields are not reset between tries, so it must not be repeated.
+        if (tries > 1) {
+            attributes.setTries(Math.max(Math.min(tries, MIN_TRIES), tries * PERCENT / 100));
+        }
         if (!SEED.isEmpty() && attributes.seed().isEmpty()) {
             attributes.setSeed(SEED);
         }
