@@ -27,7 +27,7 @@ final class MetadataSeed implements Closeable {
     private final MetadataSnapshotFile file;
     private final ReplicaSeeding seeding;
 
-    MetadataSeed(UUID groupId, MetadataSnapshotFile file, SeedSource source) {
+    MetadataSeed(UUID groupId, MetadataSnapshotFile file, SeedSource source) throws IOException {
         this.file = file;
         this.seeding = new ReplicaSeeding(
                 groupId,
@@ -36,6 +36,8 @@ final class MetadataSeed implements Closeable {
                 () -> Long.MAX_VALUE,
                 download -> DaemonThreads.start("raftlog-metadata-seed", download),
                 MetadataSeed::check);
+        // A crash may have left a seed behind. A snapshot is always downloaded whole, so it cannot be reused.
+        seeding.discard();
     }
 
     /** See {@link ReplicaSeeding#ready}. */

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
  */
 @Slow("holds calls open for as long as a node allows")
 class GreedyCallersTest extends AttackedNode {
-    private static final byte[] PREAMBLE = "RLRAFT\0\1".getBytes(US_ASCII);
+    private static final byte[] PREAMBLE = "RLRAFT\0\2".getBytes(US_ASCII);
     private static final int FLOOD = 1_000_000;
     private static final int MANY_STREAMS = 1_500;
     /**

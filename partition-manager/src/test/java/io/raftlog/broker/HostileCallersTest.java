@@ -52,9 +52,9 @@ class HostileCallersTest extends AttackedNode {
                 hello,
                 concat(RawHttp2.PREFACE, noise),
                 concat(RawHttp2.PREFACE, SETTINGS, RawHttp2.frame(0xff_ffff, 1, 4, 1, new byte[0])),
-                concat("RLRAFT\0\1".getBytes(US_ASCII), noise),
+                concat("RLRAFT\0\2".getBytes(US_ASCII), noise),
                 concat(
-                        "RLRAFT\0\1".getBytes(US_ASCII),
+                        "RLRAFT\0\2".getBytes(US_ASCII),
                         ByteBuffer.allocate(13).putInt(8 << 20).put((byte) 1).array()))) {
             for (int each : List.of(port, raftPort)) {
                 send(each, bytes);
@@ -94,7 +94,7 @@ class HostileCallersTest extends AttackedNode {
     private static void sendToRaftPort(byte[] first, byte[] second) throws IOException {
         try (var socket = new Socket("127.0.0.1", raftPort)) {
             socket.setSoTimeout(Math.toIntExact(TestCluster.TIMEOUT.toMillis()));
-            socket.getOutputStream().write(concat("RLRAFT\0\1".getBytes(US_ASCII), first, second));
+            socket.getOutputStream().write(concat("RLRAFT\0\2".getBytes(US_ASCII), first, second));
             socket.shutdownOutput();
             assertThat(socket.getInputStream().readAllBytes()).isNotEmpty();
         }

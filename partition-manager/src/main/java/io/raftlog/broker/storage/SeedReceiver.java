@@ -25,14 +25,18 @@ import java.util.concurrent.CompletableFuture;
  */
 public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<SeedRequest, SeedResponse> method)
         implements SeedSource {
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+    /** The source may pause for its rate limit, or to checksum the part of a file that was received earlier. */
+    private static final Duration PARTITION_READ_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final Duration METADATA_READ_TIMEOUT = Duration.ofSeconds(10);
 
     @Override
     public Session open(int nodeId, UUID groupId, long atLeastIndex) throws IOException {
         if (!port.isDone()) {
             throw new SeedUnavailableException("this node is still starting");
         }
-        var stream = port.join().open(nodeId, method, READ_TIMEOUT);
+        Duration readTimeout = method.equals(SeedSender.METADATA) ? METADATA_READ_TIMEOUT : PARTITION_READ_TIMEOUT;
+        var stream = port.join().open(nodeId, method, readTimeout);
         try {
             stream.send(SeedRequest.newBuilder()
                     .setOpen(SeedRequest.Open.newBuilder()

@@ -15,6 +15,8 @@ import io.raftlog.protocol.ByteStrings;
 import io.raftlog.raft.PeerPort;
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends the files of this node's replicas to other nodes, one seed on each stream. Every failure is reported to the
@@ -29,6 +31,8 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
     /** The metadata has its own method, so that a joining node does not wait for the seeds of large partitions. */
     public static final PeerPort.Method<SeedRequest, SeedResponse> METADATA =
             new PeerPort.Method<>("metadata-seeds", SeedRequest.parser(), SeedResponse.parser());
+
+    private static final Logger LOG = LoggerFactory.getLogger(SeedSender.class);
 
     /** Each stream keeps files open and prevents their deletion. */
     private static final int MAX_STREAMS = 4;
@@ -62,7 +66,7 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
 
     private SeedContent offer(SeedRequest.Open request) throws IOException {
         try {
-            return offers.offer(ByteStrings.uuid(request.getGroupId()), request.getAtLeastIndex());
+            return fromDisk(() -> offers.offer(ByteStrings.uuid(request.getGroupId()), request.getAtLeastIndex()));
         } catch (IllegalArgumentException e) {
             throw new SeedRejectedException("invalid group id: " + e.getMessage(), e);
         }
@@ -74,9 +78,12 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
             throw new SeedRejectedException("expected a request for a file, but got " + request.getRequestCase());
         }
         SeedRequest.Read read = request.getRead();
-        reader.begin(read.getName(), read.getHeldBytes(), read.getHeldCrc());
+        fromDisk(() -> {
+            reader.begin(read.getName(), read.getHeldBytes(), read.getHeldCrc());
+            return reader;
+        });
         while (!reader.atEnd()) {
-            SeedChunk chunk = reader.next();
+            SeedChunk chunk = fromDisk(reader::next);
             throttle.acquire(chunk.bytes().remaining());
             stream.send(SeedResponse.newBuilder()
                     .setChunk(SeedResponse.Chunk.newBuilder()
@@ -87,6 +94,22 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
                             .setLast(chunk.last())
                             .setFileCrc(chunk.fileCrc()))
                     .build());
+        }
+    }
+
+    private interface DiskRead<T> {
+        T run() throws IOException;
+    }
+
+    /** Logs a disk failure on this node too, because this node needs the repair. */
+    private static <T> T fromDisk(DiskRead<T> read) throws IOException {
+        try {
+            return read.run();
+        } catch (SeedUnavailableException | SeedRejectedException refused) {
+            throw refused;
+        } catch (IOException e) {
+            LOG.warn("cannot read the files of a seed", e);
+            throw e;
         }
     }
 

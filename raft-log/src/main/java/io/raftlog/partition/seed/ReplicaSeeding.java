@@ -96,7 +96,8 @@ public final class ReplicaSeeding implements Closeable {
         try {
             LOG.info("seeding group {} from node {}: Raft entry {} is needed", groupId, nodeId, atLeastIndex);
             EntryPosition position;
-            try (SeedSource.Session opened = opened(source.open(nodeId, groupId, atLeastIndex))) {
+            try (SeedSource.Session opened = source.open(nodeId, groupId, atLeastIndex)) {
+                beginWriting(opened);
                 position = download.run(opened, atLeastIndex, this::wanted);
             }
             LOG.info("the seed of group {} is complete up to Raft {}", groupId, position);
@@ -107,16 +108,20 @@ public final class ReplicaSeeding implements Closeable {
     }
 
     private synchronized boolean begin() {
-        active = !closed && state.wanted(System.nanoTime());
-        if (!active) {
+        boolean wanted = wanted();
+        if (!wanted) {
             state.failed(System.nanoTime());
         }
-        return active;
+        return wanted;
     }
 
-    private synchronized SeedSource.Session opened(SeedSource.Session opened) {
+    /** Opening a session may outlast {@link #close}. By then, the directory may belong to a new replica. */
+    private synchronized void beginWriting(SeedSource.Session opened) throws SeedUnavailableException {
+        if (closed) {
+            throw new SeedUnavailableException("the replica was closed");
+        }
         session = opened;
-        return opened;
+        active = true;
     }
 
     private synchronized boolean wanted() {
@@ -158,7 +163,7 @@ public final class ReplicaSeeding implements Closeable {
         state.installed();
     }
 
-    /** Deletes the complete seed. For a replica that reads the seed from {@link #incoming} instead of installing it. */
+    /** Deletes the received files, for example after reading them from {@link #incoming}. No attempt may be running. */
     public synchronized void discard() throws IOException {
         installation.discardIncoming();
         state.installed();

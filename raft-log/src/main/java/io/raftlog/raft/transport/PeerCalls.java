@@ -95,7 +95,11 @@ final class PeerCalls implements PeerListener.Calls {
                 CompletableFuture.supplyAsync(() -> proposals.propose(payload), blockingExecutor)
                         .thenCompose(reply -> reply)
                         .thenApply(Frame.Payload.Bytes::new);
-            case CALL -> methods.handleCall(payload);
+            case CALL -> {
+                CompletableFuture<Frame.Payload> reply = methods.handleCall(payload);
+                // Writing the reply may block, so the handler's own thread must not do it.
+                yield reply.isDone() ? reply : reply.whenCompleteAsync((result, failure) -> {}, blockingExecutor);
+            }
             case PROBE ->
                 CompletableFuture.completedFuture(new Frame.Payload.Bytes(GroupPresence.response(server, payload)));
             case HEARTBEAT ->

@@ -12,7 +12,7 @@ final class Preamble {
     /** {@code RLRAFT}, and two bytes for the version. */
     private static final long MAGIC = 0x524C_5241_4654_0000L;
 
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
 
     private Preamble() {}
 

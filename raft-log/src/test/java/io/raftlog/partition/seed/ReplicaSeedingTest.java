@@ -3,11 +3,17 @@ package io.raftlog.partition.seed;
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,5 +42,33 @@ class ReplicaSeedingTest {
         }
 
         assertThat(sources).startsWith(2, 3, 2);
+    }
+
+    @Test
+    void aSessionThatOpensAfterCloseWritesNoFiles() throws Exception {
+        var opening = new Semaphore(0);
+        var resume = new Semaphore(0);
+        SeedSource paused = (nodeId, group, atLeastIndex) -> {
+            opening.release();
+            resume.acquireUninterruptibly();
+            return new MemorySession(SeedContent.ofCheckpoint(new EntryPosition(1, 7), ByteBuffer.allocate(1)), 1);
+        };
+        ExecutorService executor = Executors.newSingleThreadExecutor();
+        var seeding = new ReplicaSeeding(
+                new UUID(1, 1),
+                folder.resolve("replica"),
+                paused,
+                () -> Long.MAX_VALUE,
+                executor,
+                (directory, manifest, wanted) -> {});
+        seeding.ready(List.of(2), 7);
+        opening.acquire();
+
+        seeding.close();
+        resume.release();
+        executor.shutdown();
+
+        assertThat(executor.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+        assertThat(folder).isEmptyDirectory();
     }
 }

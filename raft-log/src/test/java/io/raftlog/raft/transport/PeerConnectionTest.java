@@ -213,7 +213,7 @@ class PeerConnectionTest {
         byte[] http = "GET / HTTP/1.1\r\nHost: raft\r\n\r\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII);
         byte[] later = ByteBuffer.allocate(8).putLong(0x524C_5241_4654_0063L).array();
         byte[] hugeFrame = ByteBuffer.allocate(12)
-                .putLong(0x524C_5241_4654_0001L)
+                .putLong(0x524C_5241_4654_0002L)
                 .putInt(Integer.MAX_VALUE)
                 .array();
 
