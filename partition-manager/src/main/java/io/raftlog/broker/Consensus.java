@@ -40,12 +40,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The middle layer of a node: its Raft groups, including the metadata group, and the failure detector.
+ * The consensus components of a node: its Raft groups, including the metadata group, and the failure detector.
  *
  * <p>Thread-safe.
  *
  * @param metadata the metadata group; this node may have no replica of it
- * @param reports sends changes of this node's replicas to the metadata group
+ * @param reports reports state changes of the local replicas to the metadata group
  * @param quarantined the replicas that are not opened because they are quarantined
  * @param levels the cluster levels that the nodes support
  */

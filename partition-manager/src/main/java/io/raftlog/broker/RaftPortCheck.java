@@ -35,7 +35,10 @@ final class RaftPortCheck {
     /** A single failed check is tolerated, because the node may be starting or briefly overloaded. */
     private static final int MIN_FAILURES = 2;
 
-    /** The number of checks after a node's last ping for which it counts as running. Nodes check at different rates. */
+    /**
+     * The number of checks for which a ping remains valid. More than one is needed, because nodes check at different
+     * rates.
+     */
     private static final int PING_VALID_CHECKS = 3;
 
     /** Each node pings the nodes that it reaches, so that they can distinguish a blocked port from a stopped node. */
@@ -47,7 +50,7 @@ final class RaftPortCheck {
     private final BooleanSupplier admitted;
     private final Function<RaftMember, Optional<String>> probe;
     private final IntConsumer ping;
-    /** Why a node's port is unreachable, by node. */
+    /** The last probe failure of each unreachable node, by node id. */
     private final Map<Integer, Failure> failures = new ConcurrentSkipListMap<>();
 
     /** The unreachable nodes that have sent a ping since their last check began. */
@@ -62,7 +65,7 @@ final class RaftPortCheck {
     }
 
     /**
-     * @param listen where this node listens
+     * @param listen the address that this node's Raft port is bound to
      * @param nodes the other nodes, with the addresses of their Raft ports
      * @param admitted whether the cluster has accepted this node; until then, a majority of the nodes may still be down
      * @param probe returns why a node's Raft port is unreachable; empty if it is reachable
@@ -83,7 +86,7 @@ final class RaftPortCheck {
         this.probe = probe;
     }
 
-    /** Returns the delay before the next check. */
+    /** Probes all nodes once, and returns the delay before the next check. */
     Duration run() {
         check(self);
         Collection<RaftMember> others = nodes.get();
@@ -94,7 +97,8 @@ final class RaftPortCheck {
 
     private void check(RaftMember node) {
         int id = node.nodeId();
-        // Count only pings from before the probe. A node that starts during the probe was not running when it failed.
+        // Count only pings from before the probe. A later ping may come from a node that started only after the probe
+        // failed.
         boolean wasRunning = pinged.remove(id);
         Optional<String> reason = probe.apply(node);
         if (reason.isPresent()) {

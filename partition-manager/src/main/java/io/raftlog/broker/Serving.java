@@ -63,13 +63,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The top layer of a node: the request handlers and the listeners.
+ * The client-facing components of a node: the request handlers and the listeners.
  *
  * <p>Thread-safe.
  *
  * @param gate opened when the node is ready for requests
- * @param address where clients reach this node
- * @param kafkaAddress where Kafka clients reach it; empty if it has no Kafka listener
+ * @param address the advertised address of the client listener
+ * @param kafkaAddress the advertised address of the Kafka listener; empty if there is none
  */
 record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, Optional<NodeAddress> kafkaAddress) {
     private static final Logger LOG = LoggerFactory.getLogger(Serving.class);
@@ -133,7 +133,10 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         return new Serving(gate, readiness, address, kafkaAddress);
     }
 
-    /** Starts sending heartbeats. Other nodes then redirect clients here, so the listeners must be open. */
+    /**
+     * Starts serving heartbeats, pre-votes and quorum queries. The client listeners must already be open, because other
+     * nodes redirect clients to a node that sends heartbeats.
+     */
     private static void servePeers(
             NodeContext node,
             Storage storage,
@@ -259,7 +262,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, clock));
     }
 
-    /** @return where Kafka clients reach this node */
+    /** Starts the Kafka listener and returns its advertised address. */
     private static NodeAddress startKafka(
             NodeConfig.KafkaListenerConfig settings,
             NodeContext node,

@@ -20,7 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Function;
 
 /**
- * The lowest layer of a node: its data directory, the replicas in it, and its disk space.
+ * The storage components of a node: its data directory, the replicas in it, and its disk space.
  *
  * <p>Thread-safe.
  *

@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * The latest snapshot of the metadata on this node: the file {@code snapshot} in its own directory.
  *
- * <p>One writer at a time.
+ * <p>Writes must not be concurrent.
  */
 public final class MetadataSnapshotFile {
     /** {@code RLMS}: raftlog metadata snapshot. */
@@ -24,7 +24,7 @@ public final class MetadataSnapshotFile {
     private final Path directory;
     private final ChecksummedFile file;
 
-    /** @param directory must exist */
+    /** @param directory the directory of the snapshot file, which must exist */
     public MetadataSnapshotFile(Disk disk, Path directory) {
         this.disk = disk;
         this.directory = directory;
@@ -39,15 +39,15 @@ public final class MetadataSnapshotFile {
         return file.path();
     }
 
-    /** Replaces the snapshot, durably. After a failure the file has either the old or the new one. */
+    /** Replaces the snapshot atomically and durably. */
     void write(MetadataSnapshot snapshot) throws IOException {
         file.write(Format.METADATA_SNAPSHOT.at(snapshot.image().level()), MetadataSnapshotCodec.encode(snapshot));
     }
 
     /** Writes a snapshot that was received from another member, and marks it as a seed. */
     void writeSeed(MetadataSnapshot snapshot) throws IOException {
-        // Write the seed marker first, so that the snapshot never exists without it. If the snapshot is not written,
-        // the marker is ignored, because its position does not match.
+        // Write the seed marker first, so that a seeded snapshot never exists without it. If writing the snapshot then
+        // fails, the marker is ignored, because its position does not match.
         SeedMarker.write(disk, directory, snapshot.applied());
         write(snapshot);
     }

@@ -60,7 +60,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
      * Starts from the latest snapshot, if there is one.
      *
      * @param seeds provides the whole state if the leader has purged entries that this replica lacks
-     * @param leadership notified when this replica becomes and ceases to be the leader
+     * @param leadership notified when this replica gains or loses leadership
      */
     public static MetadataStateMachine restore(
             UUID groupId,

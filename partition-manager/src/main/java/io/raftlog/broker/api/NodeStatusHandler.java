@@ -89,7 +89,7 @@ public final class NodeStatusHandler {
             response.addPeersBuilder()
                     .setNodeId(peer.nodeId())
                     .setSuspected(peer.state() == PeerHealth.State.SUSPECTED)
-                    .setQuietMs(peer.quietMs())
+                    .setHeartbeatAgeMs(peer.heartbeatAgeMs())
                     .setReason(peer.reason());
         }
         quarantined

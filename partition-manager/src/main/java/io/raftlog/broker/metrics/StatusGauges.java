@@ -69,7 +69,7 @@ final class StatusGauges {
                 status.getPeersList().stream()
                         .collect(Collectors.toMap(
                                 peer -> Tags.of("peer", Integer.toString(peer.getNodeId())),
-                                peer -> peer.getQuietMs() / 1e3)));
+                                peer -> peer.getHeartbeatAgeMs() / 1e3)));
         Set<Integer> suspects = suspects(status);
         gauges.set(
                 "raftlog.partitions.replica.missing",

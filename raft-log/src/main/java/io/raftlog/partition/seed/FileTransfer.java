@@ -3,7 +3,7 @@ package io.raftlog.partition.seed;
 import java.util.zip.CRC32C;
 
 /**
- * Receives one file: accepts its chunks in order and rejects anything else.
+ * Validates the order, size and checksums of the chunks of one file as they are received.
  *
  * <p>Confined to one thread.
  */
@@ -32,7 +32,7 @@ final class FileTransfer {
      */
     void accept(SeedChunk chunk) throws SeedRejectedException {
         if (complete) {
-            throw rejected(chunk, "the file was complete before");
+            throw rejected(chunk, "the file is already complete");
         }
         if (!begun && chunk.position() == 0 && heldBytes > 0) {
             position = 0;
@@ -41,22 +41,25 @@ final class FileTransfer {
         begun = true;
         int length = chunk.bytes().remaining();
         if (chunk.position() != position) {
-            throw rejected(chunk, "byte " + position + " is next");
+            throw rejected(chunk, "expected position " + position);
         }
         if (length > file.sizeBytes() - position) {
             throw rejected(chunk, "the file has " + file.sizeBytes() + " bytes");
         }
         if (length == 0 && !chunk.last()) {
-            throw rejected(chunk, "it is empty");
+            throw rejected(chunk, "the chunk is empty");
         }
         if (crcOf(chunk) != chunk.crc()) {
-            throw rejected(chunk, "its CRC is wrong");
+            throw rejected(chunk, "the CRC of the chunk is wrong");
         }
         crc.update(chunk.bytes().duplicate());
         position += length;
         if (chunk.last() != (position == file.sizeBytes())) {
             throw rejected(
-                    chunk, chunk.last() ? "the file is not complete with it" : "the file is complete without another");
+                    chunk,
+                    chunk.last()
+                            ? "the chunk is marked as last, but the file is incomplete"
+                            : "the chunk completes the file, but is not marked as last");
         }
         if (chunk.last()) {
             if ((int) crc.getValue() != chunk.fileCrc()) {

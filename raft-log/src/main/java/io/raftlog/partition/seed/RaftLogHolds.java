@@ -6,9 +6,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps entries of a Raft log from being purged while another node downloads the state before them. Without these
- * entries that node could not catch up through the Raft log afterwards, and would need one seed after another. A hold
- * expires some time after its last use: the other node needs time to start following, but may also be dead.
+ * Prevents Raft log entries from being purged while another node downloads the seed that precedes them. Otherwise the
+ * receiver could not catch up from the Raft log afterwards, and would need another seed. A hold expires a minute after
+ * its last use, so that a dead receiver cannot block purging.
  *
  * <p>Thread-safe.
  */
@@ -18,7 +18,7 @@ public final class RaftLogHolds {
     private final LongSupplier nanoTime;
     private final Set<Hold> holds = ConcurrentHashMap.newKeySet();
 
-    /** The hold of one seed. */
+    /** The hold for one seed transfer. */
     public final class Hold implements AutoCloseable {
         private final long index;
         private volatile long lastUsedNanos;
@@ -28,7 +28,7 @@ public final class RaftLogHolds {
             this.lastUsedNanos = nanoTime.getAsLong();
         }
 
-        /** Restarts the time until the hold expires. */
+        /** Resets the expiration timer of the hold. */
         void touch() {
             lastUsedNanos = nanoTime.getAsLong();
         }
@@ -48,14 +48,14 @@ public final class RaftLogHolds {
         this.nanoTime = nanoTime;
     }
 
-    /** Holds the entries after {@code index}. */
+    /** Prevents the entries after {@code index} from being purged. */
     public Hold hold(long index) {
         var hold = new Hold(index);
         holds.add(hold);
         return hold;
     }
 
-    /** The last entry that may be purged, inclusive, if {@code index} is the limit without any holds. */
+    /** Returns the highest index that may be purged, inclusive: the minimum of {@code index} and all active holds. */
     public long purgeable(long index) {
         long now = nanoTime.getAsLong();
         holds.removeIf(hold -> now - hold.lastUsedNanos > EXPIRY.toNanos());

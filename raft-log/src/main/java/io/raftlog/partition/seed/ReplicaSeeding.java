@@ -35,7 +35,7 @@ public final class ReplicaSeeding implements Closeable {
     private final SeedingState state = new SeedingState();
     private SeedSource.@Nullable Session session;
     private @Nullable String lastFailure;
-    /** Failures since the last success. */
+    /** The number of consecutive failed attempts. */
     private int failures;
     /** Whether an attempt may be writing files. */
     private boolean active;
@@ -57,13 +57,13 @@ public final class ReplicaSeeding implements Closeable {
     }
 
     /**
-     * Requests a seed and returns its last entry once it is complete. Call it repeatedly as long as the replica needs
-     * one: the download starts and retries in the background, and is abandoned when the calls stop.
+     * Requests a seed and returns its last entry once it is complete. Call this method repeatedly while the replica
+     * needs a seed: the download starts and retries in the background, and is abandoned when the calls stop.
      *
      * @param nodeIds nodes to download from, at least one. After a failure the next one is tried, because a node's
      *     files may be damaged. If the list changes, an attempt in progress continues: any node is a valid source,
      *     because all replicas hold the same committed records
-     * @param atLeastIndex the seed must include the Raft entries up to this one
+     * @param atLeastIndex the seed must include the Raft entries up to this index
      * @return the last entry that the seed includes, once the seed is complete and {@link #install} may be called;
      *     otherwise empty
      */
@@ -157,7 +157,7 @@ public final class ReplicaSeeding implements Closeable {
         return installation.incoming();
     }
 
-    /** Replaces the replica's files, none of which may be open, by the complete seed. */
+    /** Replaces the replica's files with the downloaded seed. The files must be closed. */
     public synchronized void install() throws IOException {
         installation.install();
         state.installed();

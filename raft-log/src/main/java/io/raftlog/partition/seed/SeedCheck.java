@@ -8,8 +8,8 @@ import java.util.function.BooleanSupplier;
 @FunctionalInterface
 public interface SeedCheck {
     /**
-     * @param wanted polled; the check stops when it returns false
-     * @throws SeedUnavailableException if the check was stopped; the files may be fine
+     * @param wanted polled during the check, which is cancelled when it returns false
+     * @throws SeedUnavailableException if the check was cancelled; the files may still be valid
      * @throws IOException if the files cannot be opened as a replica, are damaged, or do not match the manifest
      */
     void check(Path directory, SeedManifest manifest, BooleanSupplier wanted) throws IOException;

@@ -3,9 +3,9 @@ package io.raftlog.partition.seed;
 import java.nio.ByteBuffer;
 
 /**
- * Part of a file in transfer.
+ * A chunk of a seed file that is being transferred.
  *
- * @param position position in the file
+ * @param position the byte position of the chunk in the file
  * @param bytes the chunk's content, which must not change
  * @param crc CRC-32C of {@code bytes}
  * @param last whether this is the end of the file

@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
  * <p>Confined to one thread.
  */
 final class SeedDownload {
-    /** Bytes between two forces: one large force at the end would delay the fsyncs of all partitions. */
+    /** The number of bytes between fsyncs. One large fsync at the end would delay the fsyncs of all partitions. */
     private static final long FORCE_INTERVAL_BYTES = 16L << 20;
 
     private static final int READ_BYTES = 256 << 10;
@@ -71,7 +71,7 @@ final class SeedDownload {
             check.check(directory, manifest, wanted);
             kept = true;
         } catch (SeedUnavailableException e) {
-            // The check was stopped, so the files may be fine: the next attempt reuses them.
+            // The check was cancelled and the files may be valid, so keep them for the next attempt.
             kept = true;
             throw e;
         } finally {
@@ -98,7 +98,7 @@ final class SeedDownload {
         long free = space.bytes();
         if (free < plan.bytesToFetch()) {
             throw new SeedUnavailableException("no room for the seed in " + directory + ": " + plan.bytesToFetch()
-                    + " bytes are needed, " + free + " can be spared");
+                    + " bytes are needed, " + free + " are available");
         }
     }
 

@@ -22,7 +22,7 @@ public record SeedFile(String name, long sizeBytes) {
         }
         if (sizeBytes < 0 || sizeBytes > MAX_BYTES) {
             throw new IllegalArgumentException(
-                    name + " of " + sizeBytes + " bytes: at most " + MAX_BYTES + " are possible");
+                    "invalid size of " + name + ": " + sizeBytes + " bytes is not in 0.." + MAX_BYTES);
         }
     }
 

@@ -29,13 +29,13 @@ public final class SeedInstallation {
     private final Disk disk;
     private final Path replica;
 
-    /** @param replica directory of the replica's files; directories next to it with a suffix are used too */
+    /** @param replica the replica's directory; seeding also uses its {@link #siblings} */
     public SeedInstallation(Disk disk, Path replica) {
         this.disk = disk;
         this.replica = replica.toAbsolutePath();
     }
 
-    /** The directories next to a replica's that a seed may have left. */
+    /** Returns the temporary directories that seeding may create next to the replica's directory. */
     public static List<Path> siblings(Path replica) {
         return List.of(sibling(replica, SEED), sibling(replica, REPLACED));
     }
@@ -84,8 +84,8 @@ public final class SeedInstallation {
         } else if (completed().isPresent()) {
             moveIntoPlace();
         } else {
-            throw new IOException(replica + " is missing, and neither is " + incoming()
-                    + " complete; its old files are in " + replaced());
+            throw new IOException(replica + " is missing, and the seed in " + incoming()
+                    + " is incomplete; the old files are in " + replaced());
         }
     }
 

@@ -10,9 +10,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Marks a directory as a complete seed, received and on disk, up to a Raft entry. The file stays after the
- * installation. Its presence then tells recovery that this replica's Raft log may end before that entry or begin after
- * it.
+ * A file that marks a directory as a complete, durable seed and records the seed's last Raft entry. The file is kept
+ * after the installation, so that recovery knows that the replica's Raft log need not contain that entry.
  *
  * <p>Its content is the entry's term, 8 bytes, and index, 8 bytes.
  */
@@ -30,7 +29,7 @@ public final class SeedMarker {
         return new ChecksummedFile(disk, directory.resolve(NAME), MAGIC, VERSION);
     }
 
-    /** Writes the marker; it and all earlier changes to the directory are durable then. */
+    /** Writes the marker. On return, the marker and all earlier changes to the directory are durable. */
     public static void write(Disk disk, Path directory, EntryPosition position) throws IOException {
         in(disk, directory)
                 .write(ByteBuffer.allocate(BYTES)
@@ -39,7 +38,7 @@ public final class SeedMarker {
                         .flip());
     }
 
-    /** Removes the marker, durably, before the directory's content changes. */
+    /** Durably removes the marker. Must be called before the directory's content is changed. */
     static void remove(Disk disk, Path directory) throws IOException {
         disk.delete(directory.resolve(NAME));
         disk.syncDirectory(directory);

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A replica's files as of a checkpoint, for another node. Until it is closed, the files stay readable and the Raft
- * entries after the checkpoint are not purged.
+ * A replica's files as of a checkpoint, offered to another node as a seed. Until the offer is closed, the files stay
+ * readable and the Raft entries after the checkpoint are not purged.
  *
  * <p>Thread-safe.
  */

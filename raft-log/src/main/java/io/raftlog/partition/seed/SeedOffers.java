@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.UUID;
 
 /**
- * The replicas of this node as sources of seeds.
+ * Provides seeds of the local replicas to other nodes.
  *
  * <p>Thread-safe.
  */
@@ -13,7 +13,7 @@ public interface SeedOffers {
     /**
      * Offers a replica's files; the caller closes the offer.
      *
-     * @param atLeastIndex the checkpoint must include the Raft entries up to this one
+     * @param atLeastIndex the checkpoint must include the Raft entries up to this index
      * @throws SeedUnavailableException if there is no such replica, or it has no such checkpoint
      */
     SeedContent offer(UUID groupId, long atLeastIndex) throws IOException;

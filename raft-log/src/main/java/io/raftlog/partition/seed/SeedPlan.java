@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * How to complete the files that an earlier attempt received: which to delete, and from which position to download the
- * others. Whether the kept bytes are right is decided by the source, which compares their CRC.
+ * The plan for resuming a download: which existing files to delete, and at which position to resume the others. The
+ * source verifies the retained bytes by their CRC.
  *
  * <p>Immutable.
  *

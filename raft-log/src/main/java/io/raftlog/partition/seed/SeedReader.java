@@ -31,7 +31,7 @@ public final class SeedReader {
     }
 
     /**
-     * Starts to read a file: after its first {@code heldBytes} if they have this CRC, otherwise from its beginning.
+     * Starts reading a file. Skips the first {@code heldBytes} if their CRC equals {@code heldCrc}.
      *
      * @throws SeedRejectedException if there is no such file, or it is shorter than {@code heldBytes}
      */
@@ -39,7 +39,8 @@ public final class SeedReader {
         index = indexOf(name);
         atEnd = false;
         if (heldBytes < 0 || heldBytes > size()) {
-            throw new SeedRejectedException(heldBytes + " bytes of " + name + " are held, it has " + size());
+            throw new SeedRejectedException(
+                    "cannot resume " + name + " at position " + heldBytes + ": its size is " + size());
         }
         crc = new CRC32C();
         for (position = 0; position < heldBytes; ) {

@@ -2,7 +2,7 @@ package io.raftlog.partition.seed;
 
 import java.io.IOException;
 
-/** A source sent invalid data: a wrong CRC, name, size or order. None of it is kept. */
+/** Thrown if seed data has a wrong CRC, name, size or order. The invalid data is discarded. */
 public final class SeedRejectedException extends IOException {
     private static final long serialVersionUID = 1L;
 

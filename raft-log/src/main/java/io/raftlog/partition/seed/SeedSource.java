@@ -13,14 +13,14 @@ public interface SeedSource {
     /**
      * Requests a replica's files from a node. Blocks.
      *
-     * @param atLeastIndex the checkpoint must include the Raft entries up to this one
+     * @param atLeastIndex the checkpoint must include the Raft entries up to this index
      * @throws SeedUnavailableException if the node has no such checkpoint, or is busy
      */
     Session open(int nodeId, UUID groupId, long atLeastIndex) throws IOException;
 
     /**
-     * The files of one replica, which the other node keeps available until this is closed. Used by one thread; closing
-     * it from another thread ends a waiting call.
+     * A download session. The source keeps the files available until the session is closed. Not thread-safe, except
+     * that another thread may close the session to abort a blocked call.
      */
     interface Session extends Closeable {
         SeedManifest manifest();
@@ -28,9 +28,8 @@ public interface SeedSource {
         /**
          * Requests a file; {@link #next} returns its chunks.
          *
-         * @param heldBytes how much of it was received earlier
-         * @param heldCrc CRC-32C of these bytes. If they differ from the source's bytes, the source sends the file from
-         *     the beginning
+         * @param heldBytes the length of the file's prefix that was already received
+         * @param heldCrc the CRC-32C of that prefix. If it does not match, the source sends the file from the beginning
          */
         void request(String name, long heldBytes, int heldCrc) throws IOException;
 

@@ -3,12 +3,12 @@ package io.raftlog.partition.seed;
 import java.io.IOException;
 
 /**
- * How much disk space seeds may use.
+ * Reports the disk space that is available for seed downloads.
  *
  * <p>Thread-safe.
  */
 @FunctionalInterface
 public interface SeedSpace {
-    /** Bytes that may be written now; none if zero or negative. */
+    /** Returns the number of bytes that may currently be written. The result may be negative. */
     long bytes() throws IOException;
 }

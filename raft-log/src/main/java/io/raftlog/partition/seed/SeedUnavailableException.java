@@ -2,7 +2,7 @@ package io.raftlog.partition.seed;
 
 import java.io.IOException;
 
-/** No seed is available at the moment, or there is no disk space for it. Can be retried later. */
+/** Thrown if no seed is currently available, or there is not enough disk space for it. This error is retriable. */
 public final class SeedUnavailableException extends IOException {
     private static final long serialVersionUID = 1L;
 

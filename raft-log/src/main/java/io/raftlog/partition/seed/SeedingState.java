@@ -6,14 +6,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one replica's seeding, which decides what to do on each request for the seed. Requests are repeated, and
- * the leader and the required entry may differ each time. Pure: the time is an argument.
+ * the leader and the required entry may differ each time. The caller supplies the current time.
  *
- * <p>Confined to its owner.
+ * <p>Not thread-safe.
  */
 final class SeedingState {
     /**
-     * Without a request for this long the seed is no longer needed: the replica follows the Raft log again, or there is
-     * no leader.
+     * A download is abandoned after this time without a request. Requests stop when the replica has caught up from the
+     * Raft log, or when the group has no leader.
      */
     static final long ABANDONED_AFTER_NANOS = 30_000_000_000L;
 
@@ -27,7 +27,7 @@ final class SeedingState {
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
     private boolean backingOff;
 
-    /** What to do now. */
+    /** The action that the caller must take. */
     enum Step {
         /** Start an attempt. */
         START,
@@ -37,7 +37,7 @@ final class SeedingState {
         INSTALL
     }
 
-    /** @param atLeastIndex the seed must include the Raft entries up to this one */
+    /** @param atLeastIndex the seed must include the Raft entries up to this index */
     Step onRequest(long now, long atLeastIndex) {
         lastRequestNanos = now;
         if (running) {

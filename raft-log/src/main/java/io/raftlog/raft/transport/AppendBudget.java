@@ -24,22 +24,22 @@ final class AppendBudget {
     }
 
     /**
-     * Reserves all of {@code bytes} or nothing. If nothing is reserved yet, more than the limit is allowed.
+     * Tries to reserve {@code bytes}. A request may exceed the limit if nothing else is reserved for the peer.
      *
      * @param uncommitted false if the entries are already committed; the smaller limit then applies, so that a lagging
      *     node does not delay new writes
      */
     boolean tryAcquire(RaftPeerId peer, long bytes, boolean uncommitted) {
-        AtomicLong ofPeer = inFlight.computeIfAbsent(peer, id -> new AtomicLong());
-        long total = ofPeer.addAndGet(bytes);
+        AtomicLong reserved = inFlight.computeIfAbsent(peer, id -> new AtomicLong());
+        long total = reserved.addAndGet(bytes);
         if (total <= (uncommitted ? maxBytes : maxCatchUpBytes) || total == bytes) {
             return true;
         }
-        ofPeer.addAndGet(-bytes);
+        reserved.addAndGet(-bytes);
         return false;
     }
 
-    /** Replaces a reserved estimate by the real size. */
+    /** Adjusts a reservation from the estimated size of a request to its actual size. */
     void correct(RaftPeerId peer, long estimate, long bytes) {
         inFlight.computeIfAbsent(peer, id -> new AtomicLong()).addAndGet(bytes - estimate);
     }

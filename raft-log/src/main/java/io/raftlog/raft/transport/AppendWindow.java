@@ -4,26 +4,26 @@ import java.util.ArrayDeque;
 import java.util.function.LongConsumer;
 
 /**
- * The requests with entries that are in flight to one follower. Each request belongs to a <em>run</em>. After a
- * failure, or a reply that the follower's log does not match, a new run starts and replies to earlier requests are
- * ignored. A run has only one request in flight until a reply shows that the logs match.
+ * Tracks the in-flight append requests to one follower, excluding heartbeats. Requests are grouped into numbered
+ * <em>runs</em>. A failure or a log mismatch starts a new run, and replies to earlier runs are ignored. A run has only
+ * one request in flight until a reply shows that the logs match.
  *
  * <p>Thread-safe.
  */
 final class AppendWindow {
-    /** The most requests in flight, each of up to 2 MiB. A larger window would only waste more after a failure. */
+    /** The maximum number of in-flight requests. A larger window would only resend more data after a failure. */
     private static final int MAX_IN_FLIGHT = 16;
 
     static final long NONE = -1;
 
     private record Sent(long callId, long firstIndex) {}
 
-    /** Requests of the present run, oldest first. */
+    /** The in-flight requests of the current run, oldest first. */
     private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
 
     private long run;
     private boolean logsMatch;
-    /** Runs that failed since the last reply. */
+    /** The number of runs that have failed since the last reply. */
     private int failures;
 
     synchronized long run() {
@@ -44,12 +44,12 @@ final class AppendWindow {
     }
 
     /**
-     * Adds a request, unless its run is over.
+     * Adds a request to the window. Returns false if the request's run has already ended.
      *
      * @param moveNext advances the follower's next index past the request
      */
-    synchronized boolean add(long ofRun, long callId, long firstIndex, Runnable moveNext) {
-        if (ofRun != run) {
+    synchronized boolean add(long requestRun, long callId, long firstIndex, Runnable moveNext) {
+        if (requestRun != run) {
             return false;
         }
         inFlight.add(new Sent(callId, firstIndex));
@@ -57,15 +57,15 @@ final class AppendWindow {
         return true;
     }
 
-    /** The follower has accepted a request's entries. */
-    synchronized void accepted(long ofRun, long callId) {
-        if (ofRun == run) {
+    /** Removes a request from the window after the follower has accepted its entries. */
+    synchronized void accepted(long requestRun, long callId) {
+        if (requestRun == run) {
             inFlight.removeIf(sent -> sent.callId() == callId);
             logsMatch = true;
         }
     }
 
-    /** The follower has replied, with any result. Returns whether the last run had failed. */
+    /** Resets the failure count after any reply. Returns whether there were failures before the reply. */
     synchronized boolean onReply() {
         boolean failed = failures > 0;
         failures = 0;
@@ -75,15 +75,15 @@ final class AppendWindow {
     /**
      * Ends a run after a failure.
      *
-     * @param resendFrom gets the first index of the oldest request in flight, or {@link #NONE}
-     * @return number of failed runs in a row; 0 if this run had already ended
+     * @param resendFrom receives the first index of the oldest in-flight request, or {@link #NONE}
+     * @return the number of consecutive failed runs; 0 if this run had already ended
      */
     synchronized int fail(long endedRun, LongConsumer resendFrom) {
         Sent oldest = inFlight.peekFirst();
         return end(endedRun, () -> resendFrom.accept(oldest == null ? NONE : oldest.firstIndex())) ? ++failures : 0;
     }
 
-    /** Like {@link #beginRun}, unless the run has already ended. */
+    /** Starts a new run if {@code endedRun} is still the current run. Returns whether a new run was started. */
     synchronized boolean end(long endedRun, Runnable setNext) {
         if (endedRun != run) {
             return false;

@@ -12,7 +12,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * A heartbeat from one node to another for many groups that it leads.
+ * A single heartbeat message that covers many groups led by the sending node.
  *
  * <pre>
  * int  length of what follows
@@ -22,8 +22,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * long term
  * </pre>
  *
- * <p>The reply has a bit for each group, starting with the lowest bit of the first byte: whether the other node follows
- * this leader in this term. Zero bytes at the end are omitted.
+ * <p>The reply has a bit for each group, starting with the lowest bit of the first byte: the bit is set if the receiver
+ * follows the sender in the given term. Trailing zero bytes are omitted.
  *
  * <p>Immutable.
  */

@@ -26,18 +26,18 @@ final class CoalescedHeartbeats {
     interface Sender {
         RaftPeerId follower();
 
-        /** The leadership to announce; null if the sender has entries to send, and so sends its own heartbeats. */
+        /** Returns the group and term for the coalesced heartbeat, or null if the appender must send its own. */
         @Nullable
         Led leadership();
 
-        /** The follower has confirmed the heartbeat that was sent at that time. */
+        /** Called when the follower has confirmed the coalesced heartbeat that was sent at {@code sentAt}. */
         void confirmed(Timestamp sentAt);
 
-        /** From now on the sender must send its own heartbeats. */
+        /** Called when the appender must resume sending its own heartbeats. */
         void notConfirmed();
     }
 
-    /** Sends a heartbeat to a node; completes with the indexes, in the heartbeat, of the groups that were confirmed. */
+    /** Sends a heartbeat to a node. Bit {@code i} of the result is set if the node confirmed {@code groups.get(i)}. */
     @FunctionalInterface
     interface Link {
         CompletableFuture<BitSet> send(RaftPeerId to, List<Led> groups);
@@ -58,7 +58,7 @@ final class CoalescedHeartbeats {
         senders.remove(sender);
     }
 
-    /** Must be called several times within the shortest election timeout. */
+    /** Sends one round of heartbeats. Must be called several times per minimum election timeout. */
     void send() {
         Map<RaftPeerId, Round> rounds = new HashMap<>();
         for (Sender sender : senders) {
@@ -72,7 +72,7 @@ final class CoalescedHeartbeats {
         rounds.forEach((to, round) -> round.send(to));
     }
 
-    /** Until the next call of {@link #send} all senders must send their own heartbeats. */
+    /** Makes all appenders send their own heartbeats until the next call to {@link #send}. */
     void disable() {
         senders.forEach(Sender::notConfirmed);
     }

@@ -15,15 +15,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * <pre>
  * int  length of what follows
  * byte kind, a {@link FrameKind}
- * long call: a reply has the number of its call
- * ...  payload
+ * long correlation id; a reply has the id of its request ...  payload
  * </pre>
  *
  * <p>Immutable.
  */
 record Frame(FrameKind kind, long call, Payload payload) {
     private static final int HEADER_BYTES = Byte.BYTES + Long.BYTES;
-    /** The size limit of a frame, which is above the size of the largest message that is sent. */
+    /** The maximum frame size. It exceeds {@link PeerTransport#MAX_MESSAGE_BYTES}. */
     static final int MAX_BYTES = 20 << 20;
 
     static final int MAX_PAYLOAD_BYTES = MAX_BYTES - HEADER_BYTES;
@@ -33,10 +32,10 @@ record Frame(FrameKind kind, long call, Payload payload) {
 
     private static final long GROWTH_FACTOR = 4;
 
-    /** Upper estimate of a frame's memory besides its payload. */
+    /** An upper estimate of the heap overhead of a frame, excluding its payload. */
     private static final int OVERHEAD_BYTES = 256;
 
-    /** Bytes, or a message that is serialized only when it is written. */
+    /** The content of a frame: either raw bytes, or a protobuf message that is serialized when the frame is written. */
     sealed interface Payload {
         int size();
 
@@ -61,7 +60,7 @@ record Frame(FrameKind kind, long call, Payload payload) {
 
             @Override
             public void writeTo(CodedOutputStream out) throws IOException {
-                // The size is in the frame's header.
+                // No length prefix is needed, because the frame header contains the size.
                 out.writeRawBytes(bytes);
             }
         }
@@ -72,7 +71,7 @@ record Frame(FrameKind kind, long call, Payload payload) {
         return new Frame(kind, call, new Payload.Bytes(ByteString.copyFromUtf8(text)));
     }
 
-    /** The memory that this frame is charged in the transport's limits; never 0. */
+    /** Returns the number of bytes that this frame counts towards the transport's memory limits. Always positive. */
     int weight() {
         return OVERHEAD_BYTES + payload.size();
     }
@@ -96,9 +95,9 @@ record Frame(FrameKind kind, long call, Payload payload) {
     }
 
     /**
-     * Blocks until a whole frame is read; its payload is bytes.
+     * Reads one frame, blocking until it is complete. The payload is not parsed.
      *
-     * @throws IOException at the end of the connection, and on invalid frames
+     * @throws IOException if the connection is closed or the frame is invalid
      */
     static Frame readFrom(DataInputStream in) throws IOException {
         int length = in.readInt();
@@ -111,7 +110,7 @@ record Frame(FrameKind kind, long call, Payload payload) {
                 kind, call, new Payload.Bytes(UnsafeByteOperations.unsafeWrap(payload(in, length - HEADER_BYTES))));
     }
 
-    /** Allocates memory as bytes arrive, not for the announced length, which a faulty sender could make up. */
+    /** Reads the payload into a buffer that grows as data arrives, because the declared length cannot be trusted. */
     private static byte[] payload(DataInputStream in, int length) throws IOException {
         byte[] payload = new byte[Math.min(length, INITIAL_BUFFER_BYTES)];
         in.readFully(payload);

@@ -1,8 +1,8 @@
 package io.raftlog.raft.transport;
 
-/** The kind of a frame; its number is on the wire. */
+/** The type of a frame. The ids are part of the wire protocol and must not change. */
 enum FrameKind {
-    /** A kind from a later version. The call fails, but the connection stays open. */
+    /** A frame type introduced by a newer version. The call fails, but the connection stays open. */
     UNKNOWN(0),
     APPEND(1),
     VOTE(2),

@@ -56,7 +56,7 @@ final class FrameSocket implements Closeable {
         socket.setSoTimeout(Math.toIntExact(timeout.toMillis()));
     }
 
-    /** Blocks until a whole frame is read. If a failed write has closed the connection, throws that failure. */
+    /** Blocks until a whole frame is read. If a failed write closed the connection, throws the write's exception. */
     Frame read() throws IOException {
         try {
             return Frame.readFrom(in);

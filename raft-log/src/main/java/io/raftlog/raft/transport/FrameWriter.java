@@ -41,8 +41,8 @@ final class FrameWriter {
         }
         unwrittenBytes.addAndGet(frame.weight());
         queue.add(frame);
-        // The writing thread checks the queue once more after it has stopped, so that no frame added just then is left
-        // behind.
+        // Check the queue again after clearing the flag. Another thread may have added a frame in the meantime and
+        // failed to acquire the flag.
         while (!queue.isEmpty() && writing.compareAndSet(false, true)) {
             try {
                 writeQueued();
@@ -52,7 +52,7 @@ final class FrameWriter {
         }
     }
 
-    /** Memory of frames that wait for the other side to read. */
+    /** Returns the total size of the frames that are queued but not yet written. */
     long unwrittenBytes() {
         return unwrittenBytes.get();
     }

@@ -8,24 +8,25 @@ import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
 
 /**
- * Handles calls of one kind in order for each group. Calls that may block run on other threads, so that groups do not
- * delay each other.
+ * Executes incoming calls of one type sequentially for each Raft group. Calls that may block run on other threads, so
+ * that groups do not delay each other.
  *
- * <p>The order matters because Ratis 3.3.0 checks the term of an append under a lock, but writes to its log without it.
- * If appends of an old and a new leader arrive at the same time over their connections, the old one could be written
- * last and remove the new leader's entries. Snapshot installations write the file with the group's members, also
- * without a lock.
+ * <p>The order matters because Ratis 3.3.0 checks the term of an append under a lock, but writes to the log outside
+ * that lock. If appends of an old and a new leader arrive at the same time over their connections, the old one could be
+ * written last and remove the new leader's entries. Snapshot installations likewise write the group's configuration
+ * file without a lock.
  *
  * <p>If a candidate receives an append from a leader, it waits for its own election to stop, and the election waits for
- * the replies of other nodes. If the thread that reads a connection waited like this, those replies would queue behind
- * it. Two nodes with many groups could then block each other's elections forever.
+ * the replies of other nodes. If a connection's reader thread blocked on such an append, it could not read the vote
+ * requests behind it. Two nodes with many groups could then block each other's elections forever.
  *
  * <p>Thread-safe.
  */
 final class GroupCallQueues {
     private final Executor executor;
     /**
-     * The last unfinished call of each group. It counts as finished once it is queued in Ratis, even before its reply.
+     * The last pending call of each group. A call stops being pending once Ratis has queued it, which may be before its
+     * reply is ready.
      */
     private final Map<RaftGroupId, CompletableFuture<?>> last = new ConcurrentHashMap<>();
 
@@ -34,9 +35,9 @@ final class GroupCallQueues {
     }
 
     /**
-     * Runs the call on this thread if no other call of the group is running or waiting; otherwise like {@link #add}.
+     * Runs the call on the current thread if the group has no pending call, and otherwise queues it with {@link #add}.
      *
-     * @param call must not block; may fail
+     * @param call the call to run, which must not block
      */
     <T> CompletableFuture<T> runOrEnqueue(RaftGroupId group, Supplier<CompletableFuture<T>> call) {
         CompletableFuture<?> handled = new CompletableFuture<>();
@@ -52,8 +53,8 @@ final class GroupCallQueues {
     }
 
     /**
-     * @param call runs once the group's earlier calls have returned; may fail
-     * @return the result of the call's own future
+     * @param call the call to run on the executor after the group's earlier calls have returned
+     * @return a future that completes with the result of the call
      */
     <T> CompletableFuture<T> add(RaftGroupId group, Supplier<CompletableFuture<T>> call) {
         CompletableFuture<CompletableFuture<T>> handled = new CompletableFuture<>();

@@ -8,7 +8,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** What a node has of a Raft group; its number is on the wire. */
+/** The state of a node's replica of a Raft group. The ids are part of the wire protocol and must not change. */
 public enum GroupPresence {
     /** The node has no replica, or is still opening it. */
     ABSENT(0),
@@ -35,7 +35,7 @@ public enum GroupPresence {
 
     static ByteString response(RaftServer server, ByteString request) throws IOException {
         if (request.size() != GROUP_ID_BYTES) {
-            throw new IOException("a group id of " + request.size() + " bytes");
+            throw new IOException("invalid group id of " + request.size() + " bytes");
         }
         ByteBuffer id = request.asReadOnlyByteBuffer();
         GroupPresence presence = at(server, RaftGroupId.valueOf(new UUID(id.getLong(), id.getLong())));

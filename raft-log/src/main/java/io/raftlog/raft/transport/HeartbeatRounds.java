@@ -17,13 +17,13 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * The extra heartbeats of one group's leader, which confirm its leadership and announce commits.
+ * Triggers additional heartbeats from a group's leader to confirm its leadership and to propagate its commit index.
  *
- * <p>To confirm that it still leads (ReadIndex, Raft dissertation §6.4), a majority must accept a message that was sent
- * after the round began.
+ * <p>Leadership is confirmed when a majority has accepted a message that was sent after the round began (ReadIndex,
+ * Raft dissertation §6.4).
  *
- * <p>Ratis confirms leadership only once for each commit index. A deposed leader that has not noticed yet commits
- * nothing more, so Ratis would keep relying on its last confirmation.
+ * <p>Ratis confirms leadership only once for each commit index. The commit index of a deposed leader no longer
+ * advances, so Ratis would keep relying on its last confirmation.
  *
  * <p>Thread-safe.
  */
@@ -36,7 +36,7 @@ final class HeartbeatRounds {
 
     private static final class Round {
         final RaftServer.Division division;
-        /** For each sender, the first call that counts for the round; all later ones count too. */
+        /** For each appender, the lowest call id whose reply counts towards this round. */
         final Map<LogAppender, Long> since = new HashMap<>();
 
         final Set<RaftPeerId> confirmed = new HashSet<>();
@@ -52,7 +52,8 @@ final class HeartbeatRounds {
     }
 
     /**
-     * Starts a round; completes once a majority has confirmed it. Fails if leadership ends before, or after a timeout.
+     * Starts a confirmation round. The future completes when a majority has replied, and fails if leadership is lost or
+     * the round times out.
      */
     CompletableFuture<Void> begin(RaftServer.Division division) {
         Round round = new Round(division);
@@ -81,7 +82,7 @@ final class HeartbeatRounds {
         all.forEach(LogAppender::notifyLogAppender);
     }
 
-    /** The last index that followers must know to be committed. */
+    /** Returns the index most recently passed to {@link #announceCommit}. */
     long announced() {
         return announced;
     }
@@ -90,13 +91,16 @@ final class HeartbeatRounds {
         open.remove(round);
     }
 
-    /** The leader starts to send to a follower. */
-    synchronized void began(LogAppender sender) {
+    /** Registers an appender that has started replicating to a follower. */
+    synchronized void register(LogAppender sender) {
         senders.add(sender);
     }
 
-    /** The leader stops sending to a follower: it has stepped down, or the members have changed. */
-    void ended(LogAppender sender) {
+    /**
+     * Unregisters an appender and fails all open rounds. An appender stops when the leader steps down or the membership
+     * changes.
+     */
+    void unregister(LogAppender sender) {
         List<Round> aborted;
         synchronized (this) {
             if (!senders.remove(sender)) {
@@ -105,8 +109,9 @@ final class HeartbeatRounds {
             aborted = List.copyOf(open);
             open.clear();
         }
-        aborted.forEach(round -> round.done.completeExceptionally(new IOException(
-                "group " + sender.getServer().getMemberId().getGroupId() + " has another leader, or other members")));
+        aborted.forEach(
+                round -> round.done.completeExceptionally(new IOException("the leader or the membership of group "
+                        + sender.getServer().getMemberId().getGroupId() + " has changed")));
     }
 
     /** Records that a follower has accepted a call. Triggers a heartbeat if a round needs a more recent call. */

@@ -10,9 +10,9 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Handles a coalesced heartbeat: reports in which of its groups the local replica follows the sender, and resets the
- * election timers of those replicas. A replica counts as a follower only if it already knows this leader in this term.
- * Any other replica needs a message from its group's own appender, which can also send missing entries.
+ * Handles a coalesced heartbeat: determines the groups in which the local replica follows the sender, and resets their
+ * election timers. A replica counts as a follower only if it already knows this leader in this term. Any other replica
+ * needs a message from its group's own appender, which can also send missing entries.
  *
  * <p>Thread-safe.
  */
@@ -21,7 +21,7 @@ final class LeaderConfirmations {
     private final OpeningGroups opening;
     private final Predicate<RaftServer.Division> postponeElection;
 
-    /** @param postponeElection returns false if the replica is not a follower any more */
+    /** @param postponeElection resets a replica's election timer; returns false if it is no longer a follower */
     LeaderConfirmations(RaftServer server, OpeningGroups opening, Predicate<RaftServer.Division> postponeElection) {
         this.server = server;
         this.opening = opening;

@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes calls of other nodes to this node's Raft server.
+ * Dispatches incoming calls from other nodes to the local Raft server.
  *
  * <p>Thread-safe.
  */
@@ -50,10 +50,7 @@ final class PeerCalls implements PeerListener.Calls {
     private final GroupCallQueues installations;
     private final LeaderConfirmations leaders;
 
-    /**
-     * @param blockingExecutor runs the calls that may block; an append to a follower only queues entries and does not
-     *     need it. If the executor has no free thread, the call fails
-     */
+    /** @param blockingExecutor runs the calls that may block. Such a call fails if the executor has no free thread */
     PeerCalls(
             RaftServer server,
             ProposalHandler proposals,
@@ -107,7 +104,7 @@ final class PeerCalls implements PeerListener.Calls {
                         CoalescedHeartbeat.response(leaders.confirm(CoalescedHeartbeat.read(payload)))));
             case IDENTIFY -> CompletableFuture.completedFuture(identity());
             case STREAM, MESSAGE, REPLY, FAILED -> throw new IOException("a " + kind + " frame is not a call");
-            case UNKNOWN -> throw new IOException("this version of raftlog does not know this kind of request");
+            case UNKNOWN -> throw new IOException("this version of raftlog does not support this request type");
         };
     }
 
@@ -120,10 +117,13 @@ final class PeerCalls implements PeerListener.Calls {
         return new Frame.Payload.Bytes(ByteString.copyFromUtf8(server.getId().toString()));
     }
 
-    /** A follower that knows the leader's term only queues the entries, so this does not block. */
+    /**
+     * Handles an append inline if the replica is a follower in the leader's term, because Ratis then only queues the
+     * entries. Any other append may block, and runs on the executor.
+     */
     private CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto append) throws IOException {
         RaftGroupId group = ProtoUtils.toRaftGroupId(append.getServerRequest().getRaftGroupId());
-        DivisionInfo replica = unlessClosing(group);
+        DivisionInfo replica = requireNotClosing(group);
         boolean queues =
                 (replica.isFollower() || replica.isListener()) && replica.getCurrentTerm() == append.getLeaderTerm();
         return queues
@@ -131,8 +131,8 @@ final class PeerCalls implements PeerListener.Calls {
                 : appends.add(group, () -> appendNow(append));
     }
 
-    /** Calls for a closing group are rejected here. Ratis would log each as an error, or still write to the log. */
-    private DivisionInfo unlessClosing(RaftGroupId group) throws IOException {
+    /** Rejects calls to a closing group, which Ratis would otherwise log as errors or even write to the Raft log. */
+    private DivisionInfo requireNotClosing(RaftGroupId group) throws IOException {
         DivisionInfo replica = server.getDivision(group).getInfo();
         if (replica.getLifeCycleState().isClosingOrClosed()) {
             throw new ServerNotReadyException(group + " is closing");
@@ -161,7 +161,7 @@ final class PeerCalls implements PeerListener.Calls {
         boolean confirmed = votes.confirms(group, request.getCandidateTerm(), candidate);
         if (!confirmed) {
             LOG.info(
-                    "a vote for {} in term {} of group {} is not sent: it would be the second in that term, or is too late",
+                    "withholding the vote for {} in term {} of group {}: already voted in this or a later term",
                     candidate,
                     request.getCandidateTerm(),
                     group);
@@ -175,13 +175,16 @@ final class PeerCalls implements PeerListener.Calls {
                 .build();
     }
 
-    /** A leader whose request timed out repeats it, while this node may still be busy with the first one. */
+    /**
+     * Runs a group's snapshot installations sequentially, because a leader may retry while its first request is still
+     * running.
+     */
     private CompletableFuture<InstallSnapshotReplyProto> install(InstallSnapshotRequestProto request) {
         RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
         return installations.add(group, () -> {
             try {
                 opening.check(request.getServerRequest());
-                unlessClosing(group);
+                requireNotClosing(group);
                 return CompletableFuture.completedFuture(server.installSnapshot(withoutKnownMembers(request)));
             } catch (IOException e) {
                 return CompletableFuture.failedFuture(e);
@@ -190,9 +193,9 @@ final class PeerCalls implements PeerListener.Calls {
     }
 
     /**
-     * Removes the configuration from a request if this node already has it. Ratis 3.3.0 would otherwise forget the
-     * members for a moment, and an election that started just then would find that this node is no member and close the
-     * group.
+     * Removes the configuration from a request if this node already has it. Ratis 3.3.0 would otherwise clear the
+     * configuration briefly. An election that started in that window would conclude that this node is not a member, and
+     * close the group.
      */
     private InstallSnapshotRequestProto withoutKnownMembers(InstallSnapshotRequestProto request) throws IOException {
         RaftConfiguration known = server.getDivision(
@@ -225,7 +228,7 @@ final class PeerCalls implements PeerListener.Calls {
                 blockingExecutor);
     }
 
-    /** The message shares the payload's bytes. */
+    /** Parses a message without copying: its byte fields alias the payload. */
     static <T> T parse(Parser<T> parser, ByteString payload) {
         return parse(parser, payload, true);
     }

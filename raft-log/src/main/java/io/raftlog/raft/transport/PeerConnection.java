@@ -17,7 +17,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * A connection for calls to another node. Calls are sent in the order in which a thread makes them. Replies may come in
  * any order and are handled on the connection's own thread.
  *
- * <p>If the connection breaks, all open calls fail and it cannot be used again. Thread-safe.
+ * <p>If the connection breaks, all in-flight calls fail and the connection cannot be reused. Thread-safe.
  */
 final class PeerConnection {
     private final String name;
@@ -32,7 +32,7 @@ final class PeerConnection {
         this.socket = socket;
     }
 
-    /** Connects, as {@link FrameSocket#connect} does. */
+    /** Opens a connection with {@link FrameSocket#connect} and starts its reader thread. */
     static PeerConnection to(InetSocketAddress address, String name) throws IOException {
         var connection = new PeerConnection(name, FrameSocket.connect(address));
         DaemonThreads.start("raft-replies-" + name, connection::read);
@@ -46,7 +46,7 @@ final class PeerConnection {
     /**
      * Checks that the expected node is at the other end. Blocks for at most a second.
      *
-     * @throws IOException if it is another node or does not reply; the connection is then closed
+     * @throws IOException if the peer has a different id or does not reply; the connection is then closed
      */
     void identify() throws IOException {
         try {
@@ -64,12 +64,13 @@ final class PeerConnection {
      */
     static void checkIdentity(String expected, ByteString found) throws IOException {
         if (!found.toStringUtf8().equals(expected)) {
-            throw new IOException("that is the address of node " + found.toStringUtf8());
+            throw new IOException("the address belongs to node " + found.toStringUtf8());
         }
     }
 
     /**
-     * Fails with an {@link IOException} if the connection breaks or the other side fails; the outcome is then unknown.
+     * Sends a request. The future fails with an {@link IOException} if the connection breaks or the remote handler
+     * fails, in which case the outcome is unknown.
      */
     CompletableFuture<ByteString> call(FrameKind kind, Frame.Payload payload) {
         if (payload.size() > PeerTransport.MAX_MESSAGE_BYTES) {

@@ -23,18 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts connections of other nodes and their calls. Each connection has a thread that reads it and runs {@link
- * Calls}; replies are written by the thread that completes them.
+ * Accepts connections from other nodes and serves their calls. Each connection has a reader thread that invokes {@link
+ * Calls}. A reply is written by the thread that completes it.
  *
  * <p>Thread-safe.
  */
 final class PeerListener implements Closeable {
-    /** Handles the calls of other nodes. */
+    /** Handles incoming calls from other nodes. */
     @FunctionalInterface
     interface Calls {
-        /**
-         * Called in the order of a connection's calls, on its reading thread: anything slow must run on another thread.
-         */
+        /** Handles a call on the connection's reader thread, in order of arrival. Must not block. */
         CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) throws IOException;
 
         /** Serves a stream on the connection's reading thread, and returns when the stream has ended. */
@@ -46,7 +44,7 @@ final class PeerListener implements Closeable {
     private static final FrameWriter UNIDENTIFIED = new FrameWriter(OutputStream.nullOutputStream(), failure -> {});
     private static final Logger LOG = LoggerFactory.getLogger(PeerListener.class);
     private static final int BACKLOG = 128;
-    /** A client that sends nothing within this time is not a raftlog node. */
+    /** A connection is closed if its preamble does not arrive within this timeout. */
     private static final int PREAMBLE_TIMEOUT_MS = 5_000;
 
     /** The timeout of each read and write of a stream. A receiver may pause reading while it writes to its disk. */
@@ -56,12 +54,12 @@ final class PeerListener implements Closeable {
     private static final long ACCEPTOR_JOIN_TIMEOUT_MS = 1_000;
     private static final long ACCEPT_BACKOFF_NANOS = 100_000_000;
     /**
-     * The limit for the size of calls in progress. It is several times what other nodes can have in flight, because
-     * calls that timed out there may still be running here.
+     * The maximum total size of the calls in progress. It is several times the senders' in-flight limit, because a call
+     * that has timed out at the sender may still be running on this node.
      */
     private static final long MAX_IN_FLIGHT_BYTES = 64 << 20;
 
-    /** If a connection has more bytes of unwritten replies than this, no more of its calls are read. */
+    /** Reading from a connection pauses while its unwritten replies exceed this size. */
     private static final long MAX_UNREAD_BYTES = 4 << 20;
 
     private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
@@ -78,10 +76,12 @@ final class PeerListener implements Closeable {
     /** The total size of Raft's calls in progress. */
     private final AtomicLong raftBytes = new AtomicLong();
 
-    /** The total size of the other calls in progress. They have their own limit, so that appends cannot stall them. */
+    /**
+     * The total size of {@link PeerMethods} calls in progress, limited separately so that appends cannot stall them.
+     */
     private final AtomicLong methodBytes = new AtomicLong();
 
-    /** Used by the accepting thread only, as is {@link #warnedAtNanos}. */
+    /** The number of refused connections. This field and {@link #warnedAtNanos} are confined to the acceptor thread. */
     private long refused;
 
     private long warnedAtNanos = System.nanoTime() - WARN_INTERVAL_NANOS;
@@ -116,7 +116,7 @@ final class PeerListener implements Closeable {
             try {
                 Socket socket = listener.accept();
                 if (!tryMakeRoom()) {
-                    warnOfRefusal(socket);
+                    logRefusedConnection(socket);
                     socket.close();
                     continue;
                 }
@@ -135,7 +135,10 @@ final class PeerListener implements Closeable {
         }
     }
 
-    /** If there are too many connections, closes one that has not sent its preamble. */
+    /**
+     * Returns whether another connection can be accepted. At the limit, evicts a connection that has not sent its
+     * preamble.
+     */
     private boolean tryMakeRoom() {
         if (connections.size() < MAX_CONNECTIONS) {
             return true;
@@ -151,13 +154,13 @@ final class PeerListener implements Closeable {
         return unidentified.isPresent();
     }
 
-    /** Logs at most once a minute: a client that keeps connecting must not fill the log. */
-    private void warnOfRefusal(Socket socket) {
+    /** Logs a refused connection at most once a minute, so that a reconnecting client cannot flood the log. */
+    private void logRefusedConnection(Socket socket) {
         refused++;
         if (System.nanoTime() - warnedAtNanos >= WARN_INTERVAL_NANOS) {
             warnedAtNanos = System.nanoTime();
             LOG.warn(
-                    "{} connections between nodes are open; one more, from {}, is refused; {} were refused so far",
+                    "reached the limit of {} peer connections; refusing the connection from {} ({} refused so far)",
                     MAX_CONNECTIONS,
                     socket.getRemoteSocketAddress(),
                     refused);
@@ -231,8 +234,8 @@ final class PeerListener implements Closeable {
     }
 
     /**
-     * If the reply is too long for a frame, sends a failure instead. The caller would otherwise close the connection,
-     * with all groups' calls on it.
+     * Creates the reply frame, or a failure frame if the payload is too large. An oversized frame would make the caller
+     * close the connection, which all groups share.
      */
     private static Frame reply(long call, Frame.Payload payload) {
         return payload.size() <= Frame.MAX_PAYLOAD_BYTES
@@ -244,7 +247,7 @@ final class PeerListener implements Closeable {
         return Frame.ofText(FrameKind.FAILED, call, reason);
     }
 
-    /** Closes connections whose other end has stopped reading: a write to them blocks a thread that has other work. */
+    /** Closes connections whose peer has stopped reading, because writing to them blocks shared threads. */
     void closeStuckFor(long nanos) {
         connections.forEach((socket, replies) -> {
             if (replies.busyNanos() > (streams.contains(socket) ? STREAM_TIMEOUT.toNanos() : nanos)) {
@@ -256,7 +259,7 @@ final class PeerListener implements Closeable {
         });
     }
 
-    /** No call is started after this, but running ones finish. */
+    /** Closes the listener and all connections. Calls in progress are not interrupted. */
     @Override
     public void close() throws IOException {
         closed = true;

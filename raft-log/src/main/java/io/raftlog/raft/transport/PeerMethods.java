@@ -42,7 +42,7 @@ final class PeerMethods implements PeerPort {
     private final Map<String, Function<ByteString, CompletableFuture<Frame.Payload>>> calls = new ConcurrentHashMap<>();
     private final Map<String, Streams<?, ?>> streams = new ConcurrentHashMap<>();
 
-    /** One thread for each node sends its calls, because connecting and writing may block. */
+    /** A single-threaded executor for each destination node, because connecting and writing may block. */
     private final Map<RaftPeerId, Executor> senders = new ConcurrentHashMap<>();
 
     PeerMethods(Peers peers) {
@@ -93,7 +93,7 @@ final class PeerMethods implements PeerPort {
     CompletableFuture<Frame.Payload> handleCall(ByteString payload) throws IOException {
         int nameEnd = payload.isEmpty() ? 1 : 1 + Byte.toUnsignedInt(payload.byteAt(0));
         if (nameEnd > payload.size()) {
-            throw new IOException("the call ends within the name of its method");
+            throw new IOException("malformed call: truncated method name");
         }
         return handlerOf(calls, payload.substring(1, nameEnd)).apply(payload.substring(nameEnd));
     }
@@ -130,7 +130,8 @@ final class PeerMethods implements PeerPort {
         Streams<?, ?> served = handlerOf(streams, name);
         served.open().add(socket);
         try {
-            // Look the method up again, because a registration that was closed meanwhile has missed this socket.
+            // Check again that the method is registered. A concurrent unregistration may not have seen this socket, and
+            // would leave it open.
             handlerOf(streams, name);
             socket.write(Frame.ofText(FrameKind.REPLY, 0, self.toString()));
             served.serve(socket);
@@ -183,7 +184,7 @@ final class PeerMethods implements PeerPort {
         return frame.bytes();
     }
 
-    /** Frames use the protobuf library that is shaded into Ratis, so a message is serialized in advance. */
+    /** Serializes eagerly, because frames can only serialize messages of the protobuf library shaded into Ratis. */
     private static ByteString encode(MessageLite message) {
         return UnsafeByteOperations.unsafeWrap(message.toByteArray());
     }

@@ -15,12 +15,12 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 
-/** Makes Ratis use {@link PeerTransport}. Ratis loads it by class name, hence public. */
+/** Makes Ratis use {@link PeerTransport}. The class is public because Ratis instantiates it by name. */
 public final class PeerRpcType implements RpcType {
     /**
-     * @param bind address on which this node accepts connections of other nodes
+     * @param bind address on which this node accepts connections from other nodes
      * @param routes maps another node's address to the address that this node connects to
-     * @param votes consulted before a vote, or a request for one, is sent
+     * @param votes validates and persists each vote before a vote or a vote request is sent
      * @param timeout time without a reply after which a connection is closed; also the timeout for a vote
      * @param heartbeatInterval the interval between coalesced heartbeats
      */

@@ -53,11 +53,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The messages between Raft servers, over one connection from each node to each other, shared by all groups.
+ * The RPC transport between Raft servers. All groups share one connection from each node to each other node.
  *
- * <p>Ratis' gRPC transport opens two streams for each group and follower, and a record passes through eight threads
- * there and back. Each thread switch costs as much as writing the record. Here the thread that creates an append also
- * writes it, and the thread that reads it also handles it.
+ * <p>Ratis' gRPC transport opens two streams for each group and follower, and a record passes through eight threads per
+ * round trip. Each thread switch costs as much as writing the record. In this transport, the thread that creates an
+ * append also writes it, and the thread that reads it also handles it.
  *
  * <p>Thread-safe.
  */
@@ -65,15 +65,15 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);
 
     /**
-     * Calls may wait for replies of the node that made them, see {@link GroupCallQueues}. So there must be more threads
-     * than groups that elect at the same time.
+     * The maximum number of call threads. It must exceed the number of concurrent elections, because a call can block
+     * until an election ends (see {@link GroupCallQueues}).
      */
     private static final int MAX_CALL_THREADS = 1_024;
 
     /**
-     * The number of call threads that are started in advance and never exit. When a node dies, all its groups elect at
-     * once. The JVM starts threads one at a time, which would block the threads that read connections, and so all
-     * groups.
+     * The number of call threads that are started in advance and never exit. When a node fails, all groups that it led
+     * start elections at once. The JVM starts threads serially, so starting them on demand would stall the reader
+     * threads, and with them all groups.
      */
     private static final int CORE_CALL_THREADS = 32;
 
@@ -115,7 +115,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.methods = new PeerMethods(peers);
         var number = new AtomicInteger();
         // The threads are named like Ratis' own: RatisErrors uses the name to find out which server in this process has
-        // logged an error. The server's id is read lazily, because it has none before its transport is created.
+        // logged an error. The server's id is read lazily, because Ratis assigns it only after creating the transport.
         this.blockingCalls = new ThreadPoolExecutor(
                 CORE_CALL_THREADS,
                 MAX_CALL_THREADS,
@@ -211,7 +211,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         // A replica that requests votes has voted for itself.
         if (!votes.confirms(group, term, server.getId())) {
             throw new IOException("this replica of group " + group + " is not a candidate in term " + term
-                    + ": it has voted for another, or reached a later term");
+                    + ": it has voted for another candidate or reached a later term");
         }
         RequestVoteReplyProto reply = sendVoteRequest(request);
         if (reply.getServerReply().getSuccess()) {
@@ -240,7 +240,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     /**
      * Forwards a command to another node that may lead the group.
      *
-     * @return the reply of its {@link ProposalHandler}; fails with an {@link IOException} if the outcome is unknown
+     * @return the reply of the remote {@link ProposalHandler}; fails with an {@link IOException} if the outcome is
+     *     unknown
      */
     public CompletableFuture<ByteString> propose(RaftPeer peer, ByteString proposal) {
         peers.add(peer);
@@ -262,7 +263,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return peers.refusal(peer);
     }
 
-    /** Threads for blocking work that results from calls of other nodes. */
+    /** Returns the executor for incoming calls that may block. */
     public Executor callThreads() {
         return blockingCalls;
     }
@@ -305,9 +306,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return granted.computeIfAbsent(groupId, first -> new GrantedVotes());
     }
 
-    /**
-     * Whether a majority has voted for the local replica in the term, judging by the replies that this node received.
-     */
+    /** Returns whether this node has received votes from a majority of the group in the given term. */
     public boolean isElected(RaftServer.Division division, long term) {
         return granted(division.getMemberId().getGroupId()).elect(division, term);
     }
@@ -319,8 +318,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     }
 
     /**
-     * Completes once a majority has accepted a message that this node, as the group's leader, sent after this call.
-     * Fails with an {@link IOException}, also after a timeout.
+     * Confirms that this node still leads the group. The future completes once a majority has accepted a message sent
+     * after this call, and fails if leadership is lost or the confirmation times out.
      */
     public CompletableFuture<Void> confirmLeadership(RaftServer.Division division) {
         if (!division.getInfo().isLeader()) {
@@ -339,7 +338,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
     }
 
-    /** Queries another node for its state of a group. Blocks, with the same timeout as a vote. */
+    /** Queries the state of another node's replica of a group. Blocks until the reply arrives or the call times out. */
     public GroupPresence probe(RaftPeer peer, UUID groupId) throws IOException {
         peers.add(peer);
         return GroupPresence.read(await(

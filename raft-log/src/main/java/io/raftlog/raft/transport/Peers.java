@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's connections to the other nodes. A connection is opened with the first call, and again with the first call
- * after it broke, but not in a tight loop while the node is unreachable.
+ * This node's connections to the other nodes. Connections are opened on demand, and reopened on demand after a failure,
+ * with a backoff while the node is unreachable.
  *
  * <p>Thread-safe.
  */
@@ -41,7 +41,7 @@ final class Peers {
 
     /** The address that each node advertises. */
     private final Map<RaftPeerId, NodeAddress> addresses = new ConcurrentHashMap<>();
-    /** The new addresses of nodes that are not at the address in their groups' configuration. */
+    /** Address overrides for nodes that have moved from the address in the Raft configuration. */
     private final Map<RaftPeerId, NodeAddress> moved = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
@@ -75,12 +75,12 @@ final class Peers {
                 ? dialed(NetUtils.createSocketAddr(peer.getAddress()))
                 : new InetSocketAddress(newAddress.host(), newAddress.port());
         setAddress(peer.getId(), NodeAddress.parse(peer.getAddress()));
-        // Keep the connection while the name cannot be resolved, because the node need not have moved.
+        // Keep the connection while the name cannot be resolved, because the DNS failure may be temporary.
         peers.compute(
                 peer.getId(), (id, known) -> known != null && address.isUnresolved() ? known : at(address, id, known));
     }
 
-    /** Returns the known peer if it has this address. Otherwise closes it and returns a new one. */
+    /** Returns the existing peer if its address is unchanged. Otherwise closes it and returns a new one. */
     private Peer at(InetSocketAddress address, RaftPeerId id, @Nullable Peer known) {
         if (known != null && known.address.equals(address)) {
             return known;
@@ -92,8 +92,8 @@ final class Peers {
     }
 
     /**
-     * Uses this address for a node from now on, if the node responds there and not at its configured address. Otherwise
-     * uses the configured address. May block for four seconds.
+     * Redirects connections to a node to the address {@code to}, provided that the node responds there and not at its
+     * configured address. Otherwise reverts to the configured address. May block for up to four seconds.
      *
      * @return whether the new address is used
      */
@@ -127,7 +127,7 @@ final class Peers {
         return route.equals(address) ? known : new InetSocketAddress(route.host(), route.port());
     }
 
-    /** May block for two seconds to connect. Fails with an {@link IOException}. */
+    /** Sends a request, blocking for up to two seconds to connect. The future fails with an {@link IOException}. */
     CompletableFuture<ByteString> call(RaftPeerId id, FrameKind kind, Frame.Payload payload) {
         Peer peer = peers.get(id);
         if (peer == null) {
@@ -154,8 +154,7 @@ final class Peers {
     }
 
     /**
-     * Why a call would fail at once: the last attempt to connect has just failed. Null if a call may be tried. Never
-     * blocks.
+     * Returns the last connection failure while the reconnect backoff is in effect, and otherwise null. Never blocks.
      */
     @Nullable
     IOException refusal(RaftPeerId id) {
@@ -186,7 +185,7 @@ final class Peers {
         private final RaftPeerId id;
         private final InetSocketAddress address;
         private volatile @Nullable PeerConnection connection;
-        /** Guarded by this. */
+        /** The most recent connection attempt. Guarded by {@code this}. */
         private @Nullable CompletableFuture<PeerConnection> connecting;
         /** The last attempt to connect, if it failed; otherwise null. */
         private volatile @Nullable Refusal refused;
@@ -212,8 +211,8 @@ final class Peers {
         }
 
         /**
-         * The connection attempt in progress, or a new one. It has its own thread, because hundreds of elections may
-         * wait for it, and each is interrupted when it ends.
+         * Returns the connection attempt in progress, or starts one. The attempt runs on its own thread, because the
+         * callers include election threads, which Ratis interrupts when their election ends.
          */
         private synchronized CompletableFuture<PeerConnection> connecting() throws IOException {
             if (connecting != null && !connecting.isDone()) {
@@ -224,7 +223,7 @@ final class Peers {
                 return CompletableFuture.completedFuture(current);
             }
             if (closed || ended) {
-                throw new IOException(closed ? "this node is stopping" : id + " has another address now");
+                throw new IOException(closed ? "this node is stopping" : id + " has changed its address");
             }
             IOException refusal = refusal();
             if (refusal != null) {
@@ -242,7 +241,7 @@ final class Peers {
                 next.identify();
                 connection = next;
                 if (closed || ended) {
-                    close("it is not needed any more");
+                    close("the connection is no longer needed");
                 }
                 if (refused != null) {
                     LOG.info("connected to {}", id);

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * (Raft dissertation §10.2.2). If there are no entries, it sends heartbeats, unless {@linkplain CoalescedHeartbeats
  * coalesced ones} replace them.
  *
- * <p>Its own thread sends; replies are handled by the thread that reads them.
+ * <p>Requests are sent by the appender's thread, and replies are handled by the connection's reader thread.
  */
 final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHeartbeats.Sender {
     private static final Logger LOG = LoggerFactory.getLogger(PipelinedLogAppender.class);
@@ -42,7 +42,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
      */
     private static final int MAX_DOUBLINGS = 4;
 
-    /** Maximum wait while coalesced heartbeats replace those of this sender; {@link #notConfirmed} ends it earlier. */
+    /** The maximum sleep while heartbeats are coalesced. {@link #notConfirmed} wakes the thread earlier. */
     private static final long COALESCED_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final long READ_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -52,13 +52,13 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private final HeartbeatRounds rounds;
     private final AtomicLong callIds = new AtomicLong();
     private final AppendWindow window = new AppendWindow();
-    /** Used by the sending thread only. */
+    /** Whether the last attempt to reserve append budget failed. Confined to the sending thread. */
     private boolean overBudget;
 
     /** The highest commit index that was sent to the follower. */
     private volatile long sentCommitIndex = RaftLog.INVALID_LOG_INDEX;
 
-    /** Whether coalesced heartbeats replace those of this sender. */
+    /** Whether coalesced heartbeats currently replace this appender's own heartbeats. */
     private volatile boolean coalesced;
 
     private volatile long heartbeatTriggeredNanos = System.nanoTime() - READ_TIMEOUT_NANOS;
@@ -94,13 +94,13 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     @Override
     public void run() throws IOException, InterruptedException {
-        rounds.began(this);
+        rounds.register(this);
         getServerRpc().heartbeats().add(this);
         try {
             sendWhileRunning();
         } finally {
             getServerRpc().heartbeats().remove(this);
-            rounds.ended(this);
+            rounds.unregister(this);
         }
     }
 
@@ -111,7 +111,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                 if (refusal == null) {
                     sendNext();
                 } else {
-                    // After one group has found that a node is down, the others need not even create a request.
+                    // A connection attempt to the follower has just failed, so fail without building a request.
                     failed(window.run(), refusal);
                 }
             }
@@ -161,8 +161,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         }
         boolean more = hasAppendEntries() || hasUnsentCommit();
         if (more && !window.isFull()) {
-            // A reply wakes this thread when the window opens. There is no signal when other groups release some of the
-            // budget.
+            // A reply wakes this thread when the window opens. The budget must be polled, because other groups release
+            // it without a signal.
             return overBudget ? BUDGET_POLL_NANOS : 0;
         }
         return coalesced && !shouldSendAppendEntries()
@@ -171,9 +171,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /**
-     * Ratis triggers a heartbeat if a read needs its reply. The reply to a coalesced heartbeat may be too old for the
-     * read, which then waits for the next heartbeat. So this group sends its own heartbeats for as long as a read may
-     * wait.
+     * Called when a linearizable read needs a heartbeat reply. Suspends coalescing for the duration of the read
+     * timeout, because the read may ignore the first reply and wait for the group's next heartbeat.
      */
     @Override
     public void triggerHeartbeat() {
@@ -191,7 +190,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         return getFollowerId();
     }
 
-    /** Null if a read waits for this group's own heartbeats, requests are in flight, or the follower lacks entries. */
+    /** Returns null if a read may be pending, requests are in flight, or the follower is behind. */
     @Override
     public CoalescedHeartbeat.@Nullable Led leadership() {
         boolean caughtUp = !isReadPending()
@@ -228,7 +227,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         return getServerRpc().appends();
     }
 
-    /** Reserves the estimated size of the next request; {@link #NO_ENTRIES} if the budget does not allow it now. */
+    /** Reserves and returns the estimated size of the next request, or {@link #NO_ENTRIES} if over budget. */
     private long acquireBudget() {
         long next = getFollower().getNextIndex();
         long entries = getRaftLog().getNextIndex() - next;
@@ -269,8 +268,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /**
-     * A heartbeat that carries the commit index even while the latest entries are unacknowledged; the follower receives
-     * both in order. Ratis' own heartbeat omits the commit index in that case.
+     * Creates a heartbeat that carries the commit index even if entries are still in flight, which Ratis' own heartbeat
+     * does not do. This is safe because the follower receives the entries before the heartbeat.
      */
     private @Nullable AppendEntriesRequestProto newAnnouncement(long nextIndex) {
         TermIndex previous = getPrevious(nextIndex);
@@ -287,7 +286,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         int count = request.getEntriesCount();
         long firstIndex =
                 count == 0 ? RaftLog.INVALID_LOG_INDEX : request.getEntries(0).getIndex();
-        // A late reply of an ended run may already have advanced the next index further.
+        // Only raise the next index, because a late reply from an earlier run may already have advanced it further.
         boolean counts = count == 0
                 ? requestRun == window.run()
                 : window.add(
@@ -359,10 +358,10 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         }
         if (count == 1 && isRunning()) {
             // If a node is down, Peers logs it once for all groups.
-            LOG.debug("{}: the follower does not answer; will retry: {}", this, failure.getMessage());
+            LOG.debug("{}: the follower is not responding; will retry: {}", this, failure.getMessage());
         }
         pausedUntilNanos = System.nanoTime() + (RETRY_BACKOFF_NANOS << Math.min(count - 1, MAX_DOUBLINGS));
-        // Wake the sending thread, which may believe that everything is sent and sleep until the next heartbeat.
+        // Wake the sending thread to retry. It would otherwise sleep until the next heartbeat.
         work.signal();
     }
 
@@ -375,7 +374,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     private void recovered() {
         if (window.onReply()) {
-            LOG.debug("{}: the follower answers again", this);
+            LOG.debug("{}: the follower is responding again", this);
         }
     }
 
@@ -393,8 +392,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /**
-     * The follower needs entries that were purged from this log. It has to fetch the state in another way, and reports
-     * when it has.
+     * Notifies the follower that it needs a snapshot, because its next entries were purged from the leader's log. The
+     * follower downloads a seed, and its reply shows whether the installation is complete.
      */
     private void notifyInstallSnapshot(TermIndex firstAvailable) {
         InstallSnapshotReplyProto reply;
@@ -410,7 +409,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         recovered();
         switch (reply.getResult()) {
             case ALREADY_INSTALLED, SNAPSHOT_INSTALLED -> {
-                LOG.info("{}: the follower's snapshot reaches to {}", this, reply.getSnapshotIndex());
+                LOG.info("{}: the follower has a snapshot up to index {}", this, reply.getSnapshotIndex());
                 installed(reply.getSnapshotIndex());
             }
             case SUCCESS, SNAPSHOT_UNAVAILABLE, SNAPSHOT_EXPIRED -> {

@@ -6,7 +6,8 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
 /**
- * The first bytes of every connection, so that other protocols and versions are rejected before anything is misread.
+ * The magic number and protocol version that begin every connection. Other protocols and versions are rejected before
+ * any frame is parsed.
  */
 final class Preamble {
     /** {@code RLRAFT}, and two bytes for the version. */
@@ -24,10 +25,10 @@ final class Preamble {
     static void check(DataInputStream in) throws IOException {
         long found = in.readLong();
         if ((found & ~0xFFFFL) != MAGIC) {
-            throw new IOException("not a raftlog node: it began with %016x".formatted(found));
+            throw new IOException("not a raftlog node: unexpected preamble %016x".formatted(found));
         }
         if ((found & 0xFFFF) != VERSION) {
-            throw new IOException("it speaks version %d of the protocol between nodes, this node speaks %d"
+            throw new IOException("unsupported peer protocol version %d; this node uses version %d"
                     .formatted(found & 0xFFFF, VERSION));
         }
     }

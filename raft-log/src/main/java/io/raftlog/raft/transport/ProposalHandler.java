@@ -6,6 +6,6 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 /** Handles proposals that other nodes forward to this node. */
 @FunctionalInterface
 public interface ProposalHandler {
-    /** May block. After a failure the outcome is unknown to the proposer. */
+    /** Proposes a forwarded command, and may block. If the future fails, the command may still be committed. */
     CompletableFuture<ByteString> propose(ByteString proposal);
 }

@@ -3,9 +3,9 @@ package io.raftlog.partition.seed;
 import io.raftlog.log.disk.ForwardingDisk;
 import java.io.IOException;
 
-/** The local file system of a process that is killed after a number of changes. */
+/** A disk that simulates a process crash after a given number of modifications. */
 final class CrashingDisk extends ForwardingDisk {
-    /** The process was killed. */
+    /** Signals the simulated crash. */
     static final class KilledException extends IOException {
         private static final long serialVersionUID = 1L;
     }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The files of a source, in memory. */
+/** An in-memory {@link SeedContent}. */
 final class MemoryContent implements SeedContent {
     private final Map<String, byte[]> files = new TreeMap<>();
     private final SeedManifest manifest;

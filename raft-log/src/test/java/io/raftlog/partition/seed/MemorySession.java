@@ -3,7 +3,7 @@ package io.raftlog.partition.seed;
 import java.io.IOException;
 import java.util.function.UnaryOperator;
 
-/** A source in this process. Tests can change or interrupt what it sends. */
+/** An in-process seed session that lets tests corrupt or interrupt the transfer. */
 final class MemorySession implements SeedSource.Session {
     private final SeedContent content;
     private final SeedReader reader;

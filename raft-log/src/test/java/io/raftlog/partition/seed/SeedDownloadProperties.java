@@ -50,9 +50,9 @@ class SeedDownloadProperties {
 
     /**
      * @param length how much data the source has
-     * @param segmentation how it is split into files
+     * @param segmentation selects how the data is split into segment files
      * @param rewritten whether some bytes in the middle differ, as after a compaction
-     * @param when position of the fault
+     * @param when the point in the attempt at which the fault is injected
      */
     record Attempt(int length, int segmentation, boolean rewritten, Fault fault, int when) {}
 
@@ -87,7 +87,7 @@ class SeedDownloadProperties {
                 complete = content;
             }
             if (marker().isPresent()) {
-                // Despite a kill, a marker exists if the process died before its first change or after its last.
+                // A crash can leave a marker only if it occurs before the first modification or after the last.
                 assertThat(completed || disk.killed()).isTrue();
                 assertThat(holds(content) || (complete != null && holds(complete)))
                         .isTrue();

@@ -52,7 +52,7 @@ class SeedManifestTest {
     }
 
     @Test
-    void filesThatAreMissingTwiceOrOutOfOrderAreRefused() {
+    void missingDuplicateOrUnorderedFilesAreRejected() {
         refused(List.of());
         refused(List.of(FIRST, SECOND));
         refused(List.of(CHECKPOINT, SECOND, FIRST));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Followers learn of a commit with the next entry or heartbeat. Here there is neither, so it must be announced. */
+/** Tests that an announced commit reaches the followers without a further entry or periodic heartbeat. */
 class AnnouncedCommitsTest {
     private static final UUID GROUP = new UUID(29, 4_711);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -45,7 +45,7 @@ class AnnouncedCommitsTest {
         }
     }
 
-    /** Some announcements come while a follower is still writing the entry, and would be ignored then. */
+    /** A follower ignores the commit index of an entry that it is still writing, so the leader must send it later. */
     @Test
     void allReplicasApplyAnAnnouncedCommandThoughNothingFollows() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(3);

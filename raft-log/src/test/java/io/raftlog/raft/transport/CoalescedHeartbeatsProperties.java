@@ -20,9 +20,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Each sender always knows whether coalesced heartbeats replace its own, whatever other nodes reply or fail to reply.
- */
+/** Tests that an appender suspends its own heartbeats only while its follower confirms the coalesced heartbeats. */
 class CoalescedHeartbeatsProperties {
     private static final long TERM = 3;
 
@@ -61,7 +59,7 @@ class CoalescedHeartbeatsProperties {
 
     private final List<Sender> senders = new ArrayList<>();
     private final Set<RaftPeerId> unreachable = new HashSet<>();
-    /** Groups whose followers follow another leader. */
+    /** The groups whose followers have a different leader. */
     private final Set<RaftGroupId> lost = new HashSet<>();
 
     private final List<RaftPeerId> recipients = new ArrayList<>();

@@ -75,9 +75,9 @@ class DurableVotesTest {
                         .build());
     }
 
-    /** A pre-vote promises nothing, so a replica that has voted in the term can still grant one. */
+    /** A pre-vote is not binding, so a replica that has voted in the term can still grant one. */
     @Test
-    void aPreVoteIsNoVote() throws Exception {
+    void aPreVoteDoesNotCountAsAVote() throws Exception {
         confirmed = false;
 
         assertThat(replyTo(REQUEST.toBuilder().setPreVote(true).build())).isEqualTo(GRANTED);
@@ -102,7 +102,7 @@ class DurableVotesTest {
             assertThat(events).containsExactly(CONFIRMATION);
 
             confirmed = true;
-            // The address of the other node is unknown, so sending fails. The vote was allowed.
+            // The request passes the vote check, and fails only because the peer's address is unknown.
             assertThatThrownBy(() -> transport.requestVote(REQUEST)).hasMessageNotContaining("is not a candidate");
             confirmed = false;
             assertThatThrownBy(() -> transport.requestVote(

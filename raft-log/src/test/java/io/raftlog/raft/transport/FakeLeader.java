@@ -20,7 +20,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.LogAppender;
 import org.jspecify.annotations.Nullable;
 
-/** Node 1 as the leader of a group: its voters, and what it has sent to each. */
+/** A stub of a group's leader on node 1, which tracks the voters and the calls sent to each follower. */
 public final class FakeLeader {
     private static final int OWN_ID = 1;
 
@@ -47,7 +47,7 @@ public final class FakeLeader {
         return new Sender(nodeId);
     }
 
-    /** Sends to one follower. Calls are numbered from 0. */
+    /** A stub of the log appender for one follower. Calls are numbered from 0. */
     final class Sender {
         private long nextCall;
         private int triggeredHeartbeats;
@@ -68,7 +68,7 @@ public final class FakeLeader {
             return appender;
         }
 
-        /** Returns the call's number. */
+        /** Simulates sending a call, and returns its id. */
         long send() {
             return nextCall++;
         }
@@ -121,7 +121,7 @@ public final class FakeLeader {
         return RaftPeerId.valueOf("n" + nodeId);
     }
 
-    /** Ratis' interfaces have dozens of methods; only these, given by name, are implemented. */
+    /** Creates a stub of a Ratis interface that implements only the named methods. */
     private static <T> T stub(Class<T> type, Map<String, Supplier<?>> methods) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> switch (method.getName()) {

@@ -52,7 +52,8 @@ final class FakeServer {
     }
 
     /**
-     * @param candidate the groups in which its replica is a candidate; in all others it is a follower, in {@code term}
+     * @param candidate selects the groups whose replica is a candidate; all other replicas are followers in {@code
+     *     term}
      * @param closing which groups are being closed
      */
     static RaftServer of(

@@ -22,7 +22,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
-/** Node 1 leads, and confirms that it still does with a round of messages. */
+/** Tests leadership confirmation by heartbeat rounds. Node 1 is the leader. */
 class HeartbeatRoundsProperties {
     private static final int LEADER = 1;
     private static final int MAX_NODES = 5;
@@ -37,7 +37,7 @@ class HeartbeatRoundsProperties {
 
     /**
      * @param follower the follower that is sent a call, or accepts one
-     * @param back how many calls were sent after the one that is accepted now
+     * @param back selects the call to accept, counted backwards from the most recent call
      */
     record Step(Kind kind, int follower, int back) {}
 
@@ -167,12 +167,12 @@ class HeartbeatRoundsProperties {
         CompletableFuture<Void> round = rounds.begin(leader.division);
         long call = second.send();
 
-        rounds.ended(second.appender());
+        rounds.unregister(second.appender());
 
         assertThat(round).isCompletedExceptionally();
         assertThat(round.handle((done, failure) -> failure).join())
                 .hasRootCauseInstanceOf(IOException.class)
-                .hasMessageContaining("another leader");
+                .hasMessageContaining("the leader or the membership");
         begin(rounds, leader, 2);
         CompletableFuture<Void> next = rounds.begin(leader.division);
         rounds.accepted(second.appender(), call);
@@ -181,7 +181,7 @@ class HeartbeatRoundsProperties {
 
     private static Sender begin(HeartbeatRounds rounds, FakeLeader leader, int nodeId) {
         Sender sender = leader.sender(nodeId);
-        rounds.began(sender.appender());
+        rounds.register(sender.appender());
         return sender;
     }
 }

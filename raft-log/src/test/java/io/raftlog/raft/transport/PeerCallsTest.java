@@ -71,7 +71,7 @@ class PeerCallsTest {
         threads.shutdown();
     }
 
-    /** Ratis keeps the header of an entry in memory for long, and with it everything that shares its array. */
+    /** Ratis caches entry headers, so a header that aliased the message buffer would retain the whole buffer. */
     @Test
     void theHeaderOfAnEntryDoesNotKeepItsWholeMessageInMemory() throws Exception {
         ByteString header = ByteString.copyFromUtf8("header");
@@ -161,7 +161,7 @@ class PeerCallsTest {
         assertThat(handled).isNotEmpty();
     }
 
-    /** A leader whose request timed out sends it again. */
+    /** Installations can overlap because a leader retries a request that has timed out. */
     @Test
     void snapshotsOfAGroupAreInstalledOneAfterTheOtherAndNoOtherGroupWaits() throws Exception {
         Queue<Runnable> tasks = new ArrayDeque<>();
@@ -241,7 +241,7 @@ class PeerCallsTest {
                 .build();
     }
 
-    /** Blocks like Ratis does: a candidate's election has to stop first. */
+    /** Simulates Ratis, which blocks an append to a candidate until its election has stopped. */
     private CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto append)
             throws InterruptedException {
         if (stopping.contains(ProtoUtils.toRaftGroupId(append.getServerRequest().getRaftGroupId()))) {

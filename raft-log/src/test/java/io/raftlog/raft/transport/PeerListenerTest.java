@@ -24,12 +24,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Clients on the port between nodes that do not behave like nodes. */
+/** Tests the Raft port with misbehaving clients. */
 class PeerListenerTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final Frame.Payload LARGE = new Frame.Payload.Bytes(ByteString.copyFrom(new byte[64 << 10]));
     private static final int MANY_CALLS = 1_000_000;
-    /** The limit for connections. */
+    /** Must match the connection limit of {@link PeerListener}. */
     private static final int MAX_CONNECTIONS = 256;
 
     private final ExecutorService slow = Executors.newFixedThreadPool(4);
@@ -66,7 +66,7 @@ class PeerListenerTest {
             return !caller.isAlive();
         });
 
-        // The listener handles only as many calls as fill 4 MiB of replies and the socket's buffers.
+        // The listener stops reading once the socket buffers are full and 4 MiB of replies are queued.
         assertThat(handled.get()).isLessThan(1_000);
         assertThat(slow.invokeAll(Collections.nCopies(4, () -> "free"), DEADLINE.toSeconds(), TimeUnit.SECONDS))
                 .allMatch(Future::isDone)

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Calls and streams between two nodes over real connections. */
+/** Tests calls and streams between two nodes over real connections. */
 class PeerMethodsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final PeerPort.Method<StringValue, StringValue> ECHO =
@@ -94,7 +94,7 @@ class PeerMethodsTest {
         }
     }
 
-    /** A large append takes long to send. Behind it, a heartbeat would be late and the node would be suspected. */
+    /** A heartbeat queued behind a large append could be late enough for the node to be suspected. */
     @Test
     void raftsMessagesCallsAndStreamsUseSeparateConnections() throws IOException {
         List<Socket> connections = new ArrayList<>();
@@ -193,7 +193,7 @@ class PeerMethodsTest {
         remote.port().serveStreams(ECHO, PeerPort.Stream::receive);
         port.addNode(member(3, remote.getInetSocketAddress().getPort()));
 
-        assertThatThrownBy(() -> port.open(3, ECHO, DEADLINE)).hasMessage("that is the address of node n2");
+        assertThatThrownBy(() -> port.open(3, ECHO, DEADLINE)).hasMessage("the address belongs to node n2");
     }
 
     private CompletableFuture<StringValue> echo(String text) {

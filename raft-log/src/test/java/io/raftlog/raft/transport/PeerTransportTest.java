@@ -65,7 +65,7 @@ class PeerTransportTest {
 
             assertThatThrownBy(() -> local.requestVote(voteOfN2()))
                     .isInstanceOf(IOException.class)
-                    .hasMessageEndingWith("that is the address of node n3");
+                    .hasMessageEndingWith("the address belongs to node n3");
 
             assertThat(thread).isNotDone();
         }
@@ -80,7 +80,7 @@ class PeerTransportTest {
             local.addRaftPeers(List.of(n2At(remote.getInetSocketAddress())));
             local.requestVote(voteOfN2());
 
-            // Such a long name fails without a query to the name service.
+            // A DNS label longer than 63 characters fails to resolve without a DNS query.
             local.addRaftPeers(List.of(RaftPeer.newBuilder()
                     .setId("n2")
                     .setAddress("n".repeat(64) + ":9501")
@@ -156,7 +156,7 @@ class PeerTransportTest {
                 .build();
     }
 
-    /** The server has no name yet when its transport is created, as in Ratis. */
+    /** Creates a transport before its server has an id, as Ratis does. */
     static PeerTransport transportOf(String id, CompletableFuture<String> votedOn) {
         var known = new AtomicReference<@Nullable RaftPeerId>();
         PeerTransport transport = transport(server(known::get, votedOn));

@@ -80,7 +80,8 @@ class QuietThreadsTest {
 
     /**
      * One thread sends coalesced heartbeats for all idle groups, which keep their leaders. A stalled machine may wake
-     * the senders or cause an election. That restarts the count, but only coalescing can complete it.
+     * the senders or cause an election. The test then restarts its measurement, which can succeed only if heartbeats
+     * are coalesced.
      */
     @Slow("counts wake-ups for seconds")
     @Test

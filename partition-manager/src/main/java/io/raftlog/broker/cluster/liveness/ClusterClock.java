@@ -10,10 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The wall-clock time as most nodes of the cluster see it. Deleting records by age must not depend on one clock, which
- * may jump. The cluster time is the median of this node's clock and the clocks in the other nodes' last heartbeats (the
- * lower median for an even count). So it lies between correct clocks as long as a majority of the clocks is correct,
- * and no node deletes records early.
+ * A wall clock that tolerates wrong clocks on a minority of the nodes. Deleting records by age must not depend on one
+ * clock, which may jump. The cluster time is the median of this node's clock and the clocks in the other nodes' last
+ * heartbeats (the lower median for an even count). So it lies between correct clocks as long as a majority of the
+ * clocks is correct, and no node deletes records early.
  *
  * <p>Thread-safe.
  */
@@ -28,17 +28,17 @@ public final class ClusterClock implements InstantSource {
         this.nanoTime = nanoTime;
     }
 
-    /** This node's own clock, as its heartbeats carry it. */
+    /** Returns the local wall-clock time, which this node sends in its heartbeats. */
     public long ownMillis() {
         return own.millis();
     }
 
-    /** Records the time of day in a node's heartbeat. */
+    /** Records the wall-clock time that a node reported in a heartbeat. */
     synchronized void onHeartbeat(int node, long timeMs) {
-        others.put(node, timeMs - upMs());
+        others.put(node, timeMs - monotonicMs());
     }
 
-    /** Forgets all nodes but these. */
+    /** Removes the clocks of all nodes that are not in the given set. */
     synchronized void retain(Set<Integer> nodes) {
         others.keySet().retainAll(nodes);
     }
@@ -65,18 +65,18 @@ public final class ClusterClock implements InstantSource {
 
     /** The current time of all clocks, in ascending order. */
     private synchronized long[] clocks() {
-        long upMs = upMs();
+        long monotonicMs = monotonicMs();
         long[] clocks = new long[others.size() + 1];
         int i = 0;
         for (long other : others.values()) {
-            clocks[i++] = other + upMs;
+            clocks[i++] = other + monotonicMs;
         }
         clocks[i] = own.millis();
         Arrays.sort(clocks);
         return clocks;
     }
 
-    private long upMs() {
+    private long monotonicMs() {
         return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong());
     }
 }

@@ -5,12 +5,12 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * A replica on this node, as a failover election needs it.
+ * The state of a local replica that is relevant to a failover election.
  *
  * <p>Immutable.
  *
- * @param leaderId 0 if unknown
- * @param voters nodes with a vote, whether or not this node is one
+ * @param leaderId the id of the group's leader, or 0 if unknown
+ * @param voters the ids of the group's voters, which need not include this node
  * @param last the last entry of its Raft log
  * @param urgent whether other groups depend on this group, so that its election has priority
  */

@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Elects new leaders for the groups that a suspected node led, before the Raft election timeout.
  *
- * <p>A split vote costs time, so only the best candidate of each group starts an election: the replica with the longest
- * Raft log, and among equals one chosen by a hash, which spreads the groups over the remaining nodes. A candidate
- * requests pre-votes from all others, for all groups in one message. A node grants its pre-vote to a better candidate,
- * and then starts no election itself for a while. If the group still has no leader after that, all of this is repeated,
- * with exponential backoff. Pre-votes only choose the candidate. What makes the election safe is Raft's own vote (Raft
- * §5.2, §5.4.1).
+ * <p>A split vote costs time, so only the best candidate of each group starts an election: the replica with the most
+ * up-to-date log. Ties are broken by a hash, which spreads the groups over the remaining nodes. A candidate requests
+ * pre-votes from all others, for all groups in one message. A node grants its pre-vote to a better candidate, and then
+ * starts no election itself for a while. If the group still has no leader after that, the procedure is repeated with
+ * exponential backoff. Pre-votes only choose the candidate. Safety relies only on the regular Raft vote (Raft §5.2,
+ * §5.4.1).
  *
- * <p>Pure: all input, the time included, comes as parameters. Confined to one thread.
+ * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */
 final class FailoverElection {
     private static final int MAX_BACKOFF_DOUBLINGS = 4;
@@ -48,7 +48,7 @@ final class FailoverElection {
         private ElectableReplica replica;
         private long logUnchangedSinceMs;
         private long nextPreVoteAtMs;
-        /** When another node first claimed to be the better candidate; null if no node does. */
+        /** The time when this node first deferred to a better candidate, or null if it has not deferred. */
         private @Nullable Long deferredSinceMs;
 
         private long grantValidUntilMs;
@@ -75,7 +75,7 @@ final class FailoverElection {
             replica = now;
         }
 
-        /** Whether this node has neither granted its pre-vote nor started an election lately. */
+        /** Whether this node has neither granted its pre-vote nor started an election recently. */
         boolean isIdle(long nowMs) {
             return grantValidUntilMs <= nowMs && backoffUntilMs <= nowMs;
         }
@@ -89,7 +89,7 @@ final class FailoverElection {
             return (grantValidUntilMs <= nowMs || !grantedToBetterCandidate) && backoffUntilMs <= nowMs;
         }
 
-        /** The backoff grows with each failed attempt, so that other nodes can try. */
+        /** Records the start of an election. The backoff doubles with each attempt, so that other nodes can try. */
         void startElection(long timeoutMs, long nowMs) {
             candidateUntilMs = nowMs + timeoutMs;
             backoffUntilMs = nowMs + (timeoutMs << Math.min(attempts, MAX_BACKOFF_DOUBLINGS));
@@ -115,7 +115,7 @@ final class FailoverElection {
         replicas = seen;
     }
 
-    /** Whether this node has nothing to decide: the group has another leader, or this replica has no vote. */
+    /** Returns whether the group has a leader other than the suspect, or the local replica is not a voter. */
     private boolean hasOtherLeader(ElectableReplica replica) {
         boolean led = replica.leaderId() != 0 && replica.leaderId() != suspectId;
         return led || !replica.voters().contains(self);
@@ -152,7 +152,7 @@ final class FailoverElection {
     /**
      * Handles the responses to a request. Returns the groups in which to start an election, the most urgent first.
      *
-     * @param responses by node; nodes that did not respond are missing
+     * @param responses the responses by node id, without entries for nodes that did not respond
      */
     List<UUID> receivePreVotes(List<Candidacy> candidacies, Map<Integer, PreVoteResponse> responses, long nowMs) {
         if (responses.values().stream().anyMatch(PreVoteResponse::hearsSuspect)) {
@@ -187,7 +187,7 @@ final class FailoverElection {
             state.deferredSinceMs = state.deferredSinceMs == null ? nowMs : state.deferredSinceMs;
             return false;
         } else if (preVotes.containsValue(PreVote.HAS_LEADER)) {
-            // This replica will soon know the new leader as well.
+            // The group already has a new leader, which will soon contact this replica.
             state.nextPreVoteAtMs = nowMs + settings.preVoteBackoffMs();
             return false;
         }
@@ -215,7 +215,7 @@ final class FailoverElection {
         } else if (hasOtherLeader(replica)) {
             return PreVote.HAS_LEADER;
         }
-        // The candidate may know the former leader when this node does not.
+        // The group may not be tracked yet, because this replica may never have learned that the suspect led it.
         LeaderlessGroup state =
                 leaderless.computeIfAbsent(candidacy.group(), group -> new LeaderlessGroup(replica, nowMs));
         if (!isLogStable(state, nowMs)) {

@@ -14,20 +14,20 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Decides which nodes are suspected, where to request pre-votes, and where to start an election.
+ * Tracks which nodes are suspected, and decides for which groups to request pre-votes and start elections.
  *
  * <p>A leader is replaced only if a majority of the group's voters receives no heartbeats from it. So a broken
  * connection between two nodes changes nothing as long as the other nodes reach both.
  *
- * <p>Pure: all input, the time included, comes as parameters. Confined to one thread.
+ * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */
 final class FailureDetector {
-    /** For this long after a node becomes suspected, its groups are checked at every tick; later, less often. */
+    /** The period after a node becomes suspected during which its groups are checked at every tick. */
     private static final long URGENT_PERIOD_MS = 5_000;
 
     /**
-     * The interval while all groups wait for pre-votes or elections. Checking all replicas at every tick would take CPU
-     * time that the elections need.
+     * The check interval while all groups wait for pre-votes or elections. Checking all replicas at every tick would
+     * take CPU time that the elections need.
      */
     private static final long WAITING_CHECK_INTERVAL_MS = 100;
 
@@ -42,7 +42,7 @@ final class FailureDetector {
     private final LivenessSettings settings;
     private final Map<Integer, Peer> peers = new TreeMap<>();
 
-    /** A request to send to these nodes. Pass the responses to {@link #receivePreVotes}, once. */
+    /** A pre-vote request to send to {@code nodes}. The caller must then call {@link #receivePreVotes} exactly once. */
     record PendingPreVote(Set<Integer> nodes, PreVoteRequest request, Duration timeout) {}
 
     private final class Peer {
@@ -57,7 +57,7 @@ final class FailureDetector {
         private long nextCheckMs;
         private boolean requestInFlight;
         private long preVoteTimeoutMs = MIN_PRE_VOTE_TIMEOUT_MS;
-        private String secondOpinion = "";
+        private String confirmationNote = "";
 
         Peer(int nodeId, long nowMs) {
             this.nodeId = nodeId;
@@ -71,7 +71,7 @@ final class FailureDetector {
         this.settings = settings;
     }
 
-    /** Sets the nodes to monitor. Others are forgotten. */
+    /** Sets the nodes to monitor, and discards the state of all other nodes. */
     void monitor(Set<Integer> nodes, long nowMs) {
         peers.keySet().retainAll(nodes);
         nodes.stream()
@@ -102,7 +102,7 @@ final class FailureDetector {
         }
     }
 
-    /** To be called regularly. Returns the requests to send. */
+    /** Updates the suspicions and returns the pre-vote requests to send. Must be called periodically. */
     List<PendingPreVote> tick(Supplier<List<ElectableReplica>> replicas, long nowMs) {
         List<PendingPreVote> requests = new ArrayList<>();
         peers.forEach((node, peer) -> {
@@ -139,7 +139,7 @@ final class FailureDetector {
         if (suspect && !peer.suspected) {
             peer.suspectedSinceMs = nowMs;
             peer.nextCheckMs = nowMs;
-            peer.secondOpinion = "";
+            peer.confirmationNote = "";
             peer.preVoteTimeoutMs = MIN_PRE_VOTE_TIMEOUT_MS;
             peer.election = new FailoverElection(self, peer.nodeId, settings);
         }
@@ -154,8 +154,8 @@ final class FailureDetector {
     }
 
     /**
-     * Handles the responses to a request, by node. Returns the groups in which to start an election, the most urgent
-     * first.
+     * Handles the responses to a pre-vote request, keyed by node id. Returns the groups in which to start an election,
+     * the most urgent first.
      */
     List<UUID> receivePreVotes(PreVoteRequest request, Map<Integer, PreVoteResponse> responses, long nowMs) {
         Peer peer = peers.get(request.suspectId());
@@ -163,19 +163,19 @@ final class FailureDetector {
             return List.of();
         }
         peer.requestInFlight = false;
-        // A node that sends heartbeats but no response is busy. Without a longer timeout, it would never respond in
-        // time.
+        // Increase the timeout if a live node did not respond. It is probably overloaded, and would miss the same
+        // timeout again.
         if (peers.values().stream()
                 .anyMatch(other -> other != peer
                         && !responses.containsKey(other.nodeId)
                         && other.heartbeats.signal(nowMs) == PeerSignal.HEARD)) {
             peer.preVoteTimeoutMs = Math.min(2 * peer.preVoteTimeoutMs, MAX_PRE_VOTE_TIMEOUT_MS);
         }
-        peer.secondOpinion = responses.entrySet().stream()
+        peer.confirmationNote = responses.entrySet().stream()
                 .filter(response -> response.getValue().hearsSuspect())
-                .map(response -> "node " + response.getKey() + " hears it")
+                .map(response -> "node " + response.getKey() + " still receives its heartbeats")
                 .findFirst()
-                .orElse(responses.isEmpty() ? "no other node answers" : "");
+                .orElse(responses.isEmpty() ? "no other node responds" : "");
         updateSuspicion(peer, nowMs);
         // The suspect may have sent a heartbeat in the meantime.
         return peer.suspected || peer.restarted
@@ -208,11 +208,11 @@ final class FailureDetector {
             case SILENT, GONE -> PeerHealth.State.SUSPECTED;
         };
         String reason = peer.heartbeats.reason(nowMs);
-        boolean hasSecondOpinion = signal == PeerSignal.SILENT && !peer.secondOpinion.isEmpty();
+        boolean hasNote = signal == PeerSignal.SILENT && !peer.confirmationNote.isEmpty();
         return new PeerHealth(
                 node,
                 state,
-                peer.heartbeats.quietMs(nowMs),
-                hasSecondOpinion ? reason + "; " + peer.secondOpinion : reason);
+                peer.heartbeats.heartbeatAgeMs(nowMs),
+                hasNote ? reason + "; " + peer.confirmationNote : reason);
     }
 }

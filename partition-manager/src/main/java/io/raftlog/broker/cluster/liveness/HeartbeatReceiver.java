@@ -50,7 +50,7 @@ final class HeartbeatReceiver implements AutoCloseable {
         this.listener = listener;
     }
 
-    /** @param readTimeout a stream that is silent for this long is reopened */
+    /** @param readTimeout the time without a heartbeat after which the stream is reopened */
     static HeartbeatReceiver start(
             PeerPort port, int node, String clusterId, Duration readTimeout, PeerLinks.Listener listener) {
         var receiver = new HeartbeatReceiver(port, node, clusterId, readTimeout, listener);
@@ -88,7 +88,7 @@ final class HeartbeatReceiver implements AutoCloseable {
         if (failure instanceof ConnectException) {
             listener.refused(node, "nothing listens at its Raft port");
         } else if (failure instanceof RemoteFailureException && stream == null) {
-            listener.refused(node, "it is starting or stopping");
+            listener.refused(node, "the node is starting or stopping");
         } else {
             listener.broken(node, "lost the connection to its Raft port: " + failure);
         }

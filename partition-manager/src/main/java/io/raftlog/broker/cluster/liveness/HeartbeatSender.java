@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends this node's heartbeats to each node that watches it. Each stream has its own thread, so that a node that does
- * not read delays no heartbeat to the others.
+ * Sends this node's heartbeats to each node that watches it. Each stream has its own thread, so that a slow receiver
+ * does not delay the heartbeats to other nodes.
  *
  * <p>Thread-safe.
  */
@@ -27,7 +27,7 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<WatchReques
     private final long intervalNanos;
     private final Supplier<PeerLinks.Beat> state;
 
-    /** The state that all streams send in the interval with the number {@link #cachedTick}. Guarded by this. */
+    /** The node state that all streams share during interval {@link #cachedTick}. Guarded by {@code this}. */
     private PeerLinks.@Nullable Beat cached;
 
     private long cachedTick;
@@ -49,7 +49,7 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<WatchReques
             PeerLinks.Beat beat = currentState();
             stream.send(encode(beat, reported));
             reported = beat.leads().epochs();
-            // All streams wake at the start of an interval, so that they share one reading of the state.
+            // All streams wake at the start of an interval, so that the state is computed only once per interval.
             LockSupport.parkNanos(intervalNanos - Math.floorMod(System.nanoTime(), intervalNanos));
         }
     }

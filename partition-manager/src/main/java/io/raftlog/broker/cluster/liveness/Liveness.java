@@ -48,7 +48,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private final int self;
     private final Replicas replicas;
     private final PeerLinks links;
-    private final ClusterClock timeOfDay;
+    private final ClusterClock clusterClock;
     private final MetadataFreshness metadata;
     private final FailureDetector detector;
     private final PauseAwareClock clock;
@@ -65,20 +65,20 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private final Map<Integer, CompletableFuture<Boolean>> probes = new ConcurrentHashMap<>();
 
     /**
-     * @param timeOfDay receives the clocks of the other nodes
-     * @param metadata receives the versions of their copies of the metadata
+     * @param clusterClock receives the clocks of the other nodes
+     * @param metadata receives the metadata versions of the other nodes
      */
     public Liveness(
             int self,
             LivenessSettings settings,
             Replicas replicas,
             PeerLinks links,
-            ClusterClock timeOfDay,
+            ClusterClock clusterClock,
             MetadataFreshness metadata) {
         this.self = self;
         this.replicas = replicas;
         this.links = links;
-        this.timeOfDay = timeOfDay;
+        this.clusterClock = clusterClock;
         this.metadata = metadata;
         this.detector = new FailureDetector(self, settings);
         this.clock = new PauseAwareClock(LivenessSettings.TICK.multipliedBy(2), System.nanoTime());
@@ -91,7 +91,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     /** Sets the nodes to monitor. The set may include this node, which is ignored. */
     public void watch(Set<Integer> nodes) {
         Set<Integer> others = nodes.stream().filter(node -> node != self).collect(Collectors.toUnmodifiableSet());
-        timeOfDay.retain(others);
+        clusterClock.retain(others);
         submit(() -> {
             detector.monitor(others, clock.nowMs());
             links.watch(others, this);
@@ -126,8 +126,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     }
 
     /**
-     * Whether a node may become a leader: it is not suspected, and its last heartbeat did not say that it refuses
-     * records.
+     * Whether a node may become a leader: it is not suspected, and it accepts records according to its last heartbeat.
      */
     public boolean mayLead(int node) {
         PeerLinks.Beat last = lastBeats.get(node);
@@ -139,7 +138,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         return leaders;
     }
 
-    /** Where Kafka clients reach another node; empty if it is suspected or does not serve them. */
+    /** Returns another node's advertised Kafka address; empty if the node is suspected or has no Kafka listener. */
     public Optional<NodeAddress> kafkaAddress(int node) {
         return suspects(node)
                 ? Optional.empty()
@@ -164,7 +163,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         lastBeats.put(node, beat);
         leaders.update(node, beat.leads());
         if (beat.timeMs() > 0) {
-            timeOfDay.onHeartbeat(node, beat.timeMs());
+            clusterClock.onHeartbeat(node, beat.timeMs());
         }
         metadata.onHeartbeat(node, beat.metadataVersion());
         submit(() -> detector.onHeartbeat(node, beat.incarnation(), clock.nowMs()));
@@ -232,7 +231,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         });
         List<UUID> groups = detector.receivePreVotes(request, responses, clock.nowMs());
         if (!groups.isEmpty()) {
-            LOG.info("starts elections in {} groups that node {} led", groups.size(), request.suspectId());
+            LOG.info("starting elections in {} groups that node {} led", groups.size(), request.suspectId());
         }
         groups.forEach(group -> elections.execute(() -> startElection(group)));
     }
@@ -240,7 +239,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private void startElection(UUID group) {
         try {
             if (!replicas.startElection(group)) {
-                LOG.info("starts no election in group {}: another one is running or has ended", group);
+                LOG.info("skipping the election in group {}: another election is in progress or has completed", group);
             }
         } catch (IOException | RuntimeException e) {
             LOG.warn("cannot start an election in group {}", group, e);
@@ -251,11 +250,11 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         try {
             thread.execute(guarded(task));
         } catch (RejectedExecutionException e) {
-            LOG.trace("closed meanwhile", e);
+            LOG.trace("dropping a task: the failure detector is closed", e);
         }
     }
 
-    /** An unexpected exception must not end the periodic task, and must be logged. */
+    /** Wraps a task so that an exception is logged instead of cancelling the periodic execution. */
     private static Runnable guarded(Runnable task) {
         return () -> {
             try {

@@ -5,20 +5,20 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Detects that this node's copy of the metadata is stale, by the versions in other nodes' heartbeats. A replica that no
- * longer receives entries cannot notice this by itself.
+ * Detects stale local metadata by comparing its version with the versions in other nodes' heartbeats. A replica that no
+ * longer receives entries has no other way to detect that it is behind.
  *
  * <p>Thread-safe.
  */
 public final class MetadataFreshness {
     private final LongSupplier own;
     private final LongSupplier nanoTime;
-    /** The oldest version that another node has and this one lacks. */
+    /** The oldest metadata version that another node has reported and this node has not reached yet. */
     private Lag oldestMissing = new Lag(0, 0, 0, Duration.ZERO);
 
     private long missingSinceNanos;
 
-    /** @param own the version of this node's copy; it never decreases */
+    /** @param own supplies the local metadata version, which never decreases */
     public MetadataFreshness(LongSupplier own, LongSupplier nanoTime) {
         this.own = own;
         this.nanoTime = nanoTime;
@@ -34,7 +34,7 @@ public final class MetadataFreshness {
      */
     public record Lag(long ownVersion, long otherVersion, int node, Duration age) {}
 
-    /** The version of this node's copy, as its heartbeats carry it. */
+    /** Returns the local metadata version, which this node sends in its heartbeats. */
     public long ownVersion() {
         return own.getAsLong();
     }
@@ -48,7 +48,7 @@ public final class MetadataFreshness {
         }
     }
 
-    /** Empty if this node's copy is not behind any known version. */
+    /** Returns the lag of the local metadata; empty if it is up to date. */
     public synchronized Optional<Lag> lag() {
         long ownVersion = own.getAsLong();
         if (oldestMissing.otherVersion() <= ownVersion) {

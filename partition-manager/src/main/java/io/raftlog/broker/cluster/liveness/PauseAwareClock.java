@@ -3,7 +3,7 @@ package io.raftlog.broker.cluster.liveness;
 import java.time.Duration;
 
 /**
- * A monotonic clock in milliseconds that leaves out pauses of this process: between two ticks it advances by a bounded
+ * A monotonic clock in milliseconds that excludes pauses of this process: between two ticks it advances by a bounded
  * step. During a garbage collection, a suspension or CPU starvation this node cannot receive heartbeats, so that time
  * must not count as silence of the other nodes.
  *
@@ -19,7 +19,7 @@ final class PauseAwareClock {
         this.lastTickNanos = nanoTime;
     }
 
-    /** To be called regularly; returns {@link #nowMs}. */
+    /** Advances the clock and returns {@link #nowMs}. Must be called periodically. */
     long tick(long nanoTime) {
         elapsedNanos += Math.max(0, Math.min(nanoTime - lastTickNanos, maxStepNanos));
         lastTickNanos = nanoTime;

@@ -6,20 +6,20 @@ import io.raftlog.broker.config.LivenessSettings;
  * The state of the heartbeat stream from one node.
  *
  * <p>When a process dies, the operating system closes its connections. So a broken stream is a hint, and a refused
- * connection after it proves that the process is gone. A process that is paused or cut off from the network is only
- * silent. That proves nothing: other nodes may still receive its heartbeats.
+ * connection after it proves that the process is gone. A process that is paused or cut off from the network only stops
+ * sending heartbeats. Missing heartbeats are inconclusive, because other nodes may still receive them.
  *
- * <p>Pure: all input, the time included, comes as parameters. Confined to one thread.
+ * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */
 final class PeerHeartbeats {
-    /** What the stream says about the node. */
+    /** The state of the node, as inferred from its heartbeat stream. */
     enum PeerSignal {
-        /** No heartbeat yet. */
+        /** No heartbeat has been received yet. */
         UNKNOWN,
         HEARD,
         /** The stream is open, but no heartbeat arrives. */
         SILENT,
-        /** The connection was refused, or did not come back: the process has ended. */
+        /** The connection was refused or could not be reopened in time, so the process is presumed dead. */
         GONE
     }
 
@@ -42,9 +42,9 @@ final class PeerHeartbeats {
      * Records a heartbeat. Returns whether the node has restarted since its previous heartbeat, in which case the
      * groups that it led have no leader.
      */
-    boolean onHeartbeat(long from, long nowMs) {
-        boolean restarted = incarnation != 0 && incarnation != from;
-        incarnation = from;
+    boolean onHeartbeat(long newIncarnation, long nowMs) {
+        boolean restarted = incarnation != 0 && incarnation != newIncarnation;
+        incarnation = newIncarnation;
         lastHeartbeatMs = nowMs;
         brokenAtMs = NEVER;
         refused = false;
@@ -52,7 +52,7 @@ final class PeerHeartbeats {
         return restarted;
     }
 
-    /** The stream ended, or could not be opened. */
+    /** Records that the stream ended or could not be opened. */
     void broken(String reason, long nowMs) {
         if (brokenAtMs == NEVER) {
             brokenAtMs = nowMs;
@@ -60,7 +60,7 @@ final class PeerHeartbeats {
         failure = reason;
     }
 
-    /** The stream was refused: the node's process has ended, is starting, or is stopping. */
+    /** Records that the stream was refused, which means that the node is down, starting or stopping. */
     void refused(String reason, long nowMs) {
         broken(reason, nowMs);
         refused = true;
@@ -84,7 +84,7 @@ final class PeerHeartbeats {
         return signal == PeerSignal.HEARD || (signal == PeerSignal.UNKNOWN && !monitoredLongEnough);
     }
 
-    /** A readable explanation; empty if the node is alive. */
+    /** Describes why the node is not considered alive; empty if it is alive. */
     String reason(long nowMs) {
         return switch (signal(nowMs)) {
             case HEARD -> "";
@@ -94,8 +94,8 @@ final class PeerHeartbeats {
         };
     }
 
-    /** The time since its last heartbeat, or since monitoring began if there was none. */
-    long quietMs(long nowMs) {
+    /** Returns the time since the last heartbeat, or since monitoring began if there was none. */
+    long heartbeatAgeMs(long nowMs) {
         return nowMs - (incarnation == 0 ? monitoredSinceMs : lastHeartbeatMs);
     }
 }

@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The network to the other nodes: one stream of heartbeats from each, and pre-vote requests.
+ * The network interface of the failure detector. It receives heartbeats and sends pre-vote requests.
  *
  * <p>Thread-safe.
  */
@@ -16,12 +16,12 @@ public interface PeerLinks extends AutoCloseable {
      * A heartbeat: a node's report of its own state.
      *
      * @param incarnation identifies one run of the node; it changes with each restart
-     * @param takesNoRecords whether it refuses new records: its disk is nearly full, or it is not ready
-     * @param timeMs its time of day; 0 if unknown
-     * @param metadataVersion the version of its copy of the metadata
-     * @param leads the partitions that it leads
-     * @param kafkaAddress where Kafka clients reach it; empty if it does not serve them
-     * @param newestLevel the highest cluster level that it supports
+     * @param takesNoRecords whether the node refuses new records, because its disk is nearly full, or it is not ready
+     * @param timeMs the node's wall-clock time in milliseconds since the epoch; 0 if unknown
+     * @param metadataVersion the version of the node's metadata
+     * @param leads the partitions that the node leads
+     * @param kafkaAddress the node's advertised Kafka address; empty if it has no Kafka listener
+     * @param newestLevel the highest cluster level that the node supports
      */
     record Beat(
             long incarnation,
@@ -32,21 +32,21 @@ public interface PeerLinks extends AutoCloseable {
             Optional<NodeAddress> kafkaAddress,
             int newestLevel) {}
 
-    /** Receives what the streams deliver. Called from any thread, in order for each node. */
+    /** Receives the events of the heartbeat streams. Called from any thread, in order for each node. */
     interface Listener {
         void beat(int node, Beat beat);
 
-        /** The stream ended or could not be opened; it is being opened again. */
+        /** Called when a stream ends or cannot be opened. The stream is reopened automatically. */
         void broken(int node, String reason);
 
-        /** The stream was refused: the node's process has ended, is starting, or is stopping. The stream is retried. */
+        /** Called when a node refuses the stream because it is down, starting or stopping. The stream is retried. */
         void refused(int node, String reason);
     }
 
-    /** Keeps a stream open from each of these nodes, and from no others. */
+    /** Maintains a heartbeat stream from each of the given nodes, and closes all other streams. */
     void watch(Set<Integer> nodes, Listener listener);
 
-    /** Fails if there is no response within the timeout. */
+    /** Sends a pre-vote request. The future fails if no response arrives within the timeout. */
     CompletableFuture<PreVoteResponse> requestPreVotes(int node, PreVoteRequest request, Duration timeout);
 
     @Override

@@ -14,8 +14,8 @@ import java.util.UUID;
 public record PreVoteRequest(int candidate, int suspectId, List<Candidacy> candidacies) {
     /**
      * @param last the last entry of the candidate's Raft log
-     * @param override asks for the pre-vote although there is a better candidate, because the better candidate has not
-     *     started an election in time
+     * @param override whether to grant the pre-vote even if the receiver is the better candidate; set when the better
+     *     candidate has not started an election in time
      */
     public record Candidacy(UUID group, EntryPosition last, boolean override) {}
 

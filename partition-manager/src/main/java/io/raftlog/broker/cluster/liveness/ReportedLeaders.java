@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The partitions that other nodes lead, according to their heartbeats. This lets a node name the leader of a partition
- * of which it has no replica.
+ * The partitions that other nodes lead, according to their heartbeats. A node uses this to find the leader of a
+ * partition that it does not host.
  *
  * <p>Thread-safe.
  */
@@ -26,7 +26,7 @@ public final class ReportedLeaders {
 
     private final Map<PartitionId, LeaderAndEpoch> leaders = new ConcurrentHashMap<>();
 
-    /** The leader with the highest epoch. It may have stopped since. */
+    /** Returns the reported leader with the highest epoch. That node may have failed since its report. */
     public Optional<LeaderAndEpoch> find(PartitionId partition) {
         return Optional.ofNullable(leaders.get(partition));
     }

@@ -8,8 +8,8 @@
  *                                                  Liveness ═► PeerLinks (Raft port), Replicas (Raft)
  * </pre>
  *
- * PeerHeartbeats, FailoverElection and FailureDetector are pure: they use no clock, thread or network. Liveness is the
- * shell around them.
+ * PeerHeartbeats, FailoverElection and FailureDetector use no clock, thread or network. Liveness drives them and
+ * performs the I/O.
  */
 @NullMarked
 package io.raftlog.broker.cluster.liveness;

@@ -145,7 +145,7 @@ final class GroupDescriber {
                 .addAllTarget(partitions(member.targetAssignment()));
         LastHeartbeat last = heartbeats.get(new MemberKey(groupId, member.memberId()));
         if (last != null) {
-            result.setQuietMs(Math.max(0, time.hiResClockMs() - last.atMs()))
+            result.setHeartbeatAgeMs(Math.max(0, time.hiResClockMs() - last.atMs()))
                     .addAllProgress(last.request().getProgressList())
                     .setIdleMs(last.request().getIdleMs())
                     .setProgressTimeoutMs(last.request().getProgressTimeoutMs());
@@ -279,7 +279,7 @@ final class GroupDescriber {
                 .setInstanceId(Objects.requireNonNullElse(instanceId, ""))
                 .setClientId(clientId)
                 .setHost(host)
-                .setQuietMs(-1);
+                .setHeartbeatAgeMs(-1);
     }
 
     private static List<GroupMember> sorted(Stream<GroupMember> members) {

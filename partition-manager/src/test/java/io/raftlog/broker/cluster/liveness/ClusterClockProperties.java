@@ -23,7 +23,7 @@ class ClusterClockProperties {
 
     private final AtomicLong nanos = new AtomicLong(-5);
 
-    /** A clock that knows the clocks of all nodes, this node's first. */
+    /** Creates a cluster clock from the times of all nodes. The first element is the local time. */
     private ClusterClock clock(List<Long> clocks) {
         var clock = new ClusterClock(
                 () -> Instant.ofEpochMilli(clocks.get(0) + TimeUnit.NANOSECONDS.toMillis(nanos.get())), nanos::get);
@@ -56,7 +56,7 @@ class ClusterClockProperties {
     }
 
     @Property
-    void ofTwoNodesTheEarlierClockCounts(
+    void withTwoNodesTheEarlierClockIsUsed(
             @ForAll @LongRange(min = 0, max = YEARS_MS) long own,
             @ForAll @LongRange(min = 0, max = YEARS_MS) long other) {
         ClusterClock clock = clock(List.of(own, other));

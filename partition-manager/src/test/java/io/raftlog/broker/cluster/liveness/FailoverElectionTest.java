@@ -30,7 +30,7 @@ class FailoverElectionTest {
         assertThat(retriesAfter(34, 1_000)).isEqualTo(34);
     }
 
-    /** The number of groups in which the node retries this long after a first attempt that elected no leader. */
+    /** Returns the number of groups whose election is retried {@code ms} milliseconds after a failed first attempt. */
     private static int retriesAfter(int groups, long ms) {
         List<ElectableReplica> replicas = IntStream.range(0, groups)
                 .mapToObj(group -> new ElectableReplica(

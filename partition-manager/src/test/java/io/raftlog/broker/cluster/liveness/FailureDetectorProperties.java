@@ -16,7 +16,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** Failure detectors that talk to each other over a faulty network. */
+/** Tests the failure detectors of a cluster on a simulated, unreliable network. */
 class FailureDetectorProperties {
     private static final int GROUPS = 12;
 
@@ -127,7 +127,7 @@ class FailureDetectorProperties {
                 .singleElement()
                 .satisfies(peer -> {
                     assertThat(peer.state()).isEqualTo(PeerHealth.State.SUSPECTED);
-                    assertThat(peer.reason()).endsWith("; node 3 hears it");
+                    assertThat(peer.reason()).endsWith("; node 3 still receives its heartbeats");
                 });
     }
 
@@ -225,7 +225,7 @@ class FailureDetectorProperties {
         return cluster;
     }
 
-    /** Followers with different lags in each group. */
+    /** Creates groups whose followers lag by random amounts. */
     private static void groups(SimulatedCluster cluster, Random random, int leader, int nodes) {
         for (int i = 0; i < GROUPS; i++) {
             cluster.group(

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What one node learns of another over a real stream of heartbeats. */
+/** Tests the heartbeat stream between two nodes over real connections. */
 class HeartbeatStreamTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final LivenessSettings SETTINGS = new LivenessSettings(Duration.ofMillis(20), Duration.ofMinutes(5));
@@ -126,7 +126,7 @@ class HeartbeatStreamTest {
             awaitHealth(watcher, PeerHealth.State.HEARD, "");
 
             heartbeats.close();
-            awaitHealth(watcher, PeerHealth.State.SUSPECTED, "it is starting or stopping");
+            awaitHealth(watcher, PeerHealth.State.SUSPECTED, "the node is starting or stopping");
             ports.stop(WATCHED);
             awaitHealth(watcher, PeerHealth.State.SUSPECTED, "nothing listens at");
 

@@ -16,14 +16,14 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Nodes with real failure detectors; everything else is simulated: time passes in ticks, messages take a random number
- * of them or are lost, and an election compares logs.
+ * A simulated cluster with real failure detectors. Time advances in ticks, messages are randomly delayed or lost, and
+ * elections are decided by comparing logs.
  */
 final class SimulatedCluster {
     static final LivenessSettings SETTINGS = new LivenessSettings(Duration.ofMillis(100), Duration.ofMillis(600));
     static final int TICK_MS = 25;
 
-    /** A node started an election. */
+    /** An election that a node has started. */
     record Election(UUID group, int node, long atMs) {}
 
     private final class Member {
@@ -79,7 +79,7 @@ final class SimulatedCluster {
         return Objects.requireNonNull(member(node).logs.get(group));
     }
 
-    /** A group with a replica on every node; their logs may differ in length. */
+    /** Adds a group with the given leader and the given last log entry on each node. */
     void group(UUID group, int leader, Map<Integer, EntryPosition> ends) {
         leaders.put(group, leader);
         ends.forEach((node, end) -> member(node).logs.put(group, end));
@@ -95,17 +95,17 @@ final class SimulatedCluster {
         });
     }
 
-    /** The node sends nothing and handles nothing for this time; messages to it wait. */
+    /** Pauses a node. Messages to it are delivered when it resumes. */
     void pause(int node, long forMs) {
         member(node).pausedUntilMs = nowMs + forMs;
     }
 
-    /** The node's heartbeats are in time, but its responses to pre-vote requests are delayed. */
+    /** Delays a node's pre-vote responses, but not its heartbeats. */
     void delayResponses(int node, long delayMs) {
         member(node).responseDelayMs = delayMs;
     }
 
-    /** Makes this many elections of each group end without a winner. */
+    /** Makes the first {@code times} elections of each group end without a winner. */
     void failElections(int times) {
         failedElections = times;
     }
@@ -163,7 +163,7 @@ final class SimulatedCluster {
                 .toList();
     }
 
-    /** One request to several nodes. It ends once all have responded, or at the timeout. */
+    /** A pre-vote request to several nodes, which completes when all have responded or the timeout expires. */
     private final class PreVoteRound {
         private final int node;
         private final FailureDetector.PendingPreVote pending;
@@ -181,7 +181,7 @@ final class SimulatedCluster {
                     later(() -> deliver(other, () -> respond(other, member(other))));
                 }
             }
-            // One millisecond later, so that a response that arrives exactly at the timeout counts.
+            // Add one millisecond, so that a response that arrives exactly at the timeout counts.
             inFlight.computeIfAbsent(nowMs + pending.timeout().toMillis() + 1, at -> new ArrayList<>())
                     .add(this::complete);
         }
@@ -239,7 +239,7 @@ final class SimulatedCluster {
         return random.nextLong(1, maxDelayTicks + 2) * TICK_MS;
     }
 
-    /** Messages on a heartbeat stream stay in order, its end included. */
+    /** Delivers the events of a heartbeat stream in order, including the end of the stream. */
     private void onStream(int from, int to, Runnable message) {
         long at = Math.max(nowMs + delayMs(), streamBusyUntilMs.getOrDefault(List.of(from, to), 0L));
         streamBusyUntilMs.put(List.of(from, to), at);

@@ -132,7 +132,7 @@ final class Descriptions {
                         .map(peer -> new NodeStatus.Peer(
                                 peer.getNodeId(),
                                 peer.getSuspected(),
-                                Duration.ofMillis(peer.getQuietMs()),
+                                Duration.ofMillis(peer.getHeartbeatAgeMs()),
                                 peer.getReason()))
                         .toList(),
                 node.getQuarantinedList().stream()

@@ -75,7 +75,7 @@ final class GroupDescriptions {
                 text(member.getSubscription().getPattern()),
                 partitions(member.getAssignedList()),
                 partitions(member.getTargetList()),
-                time(member.getQuietMs()),
+                time(member.getHeartbeatAgeMs()),
                 Duration.ofMillis(member.getIdleMs()),
                 member.getProgressTimeoutMs() > 0 ? time(member.getProgressTimeoutMs()) : Optional.empty(),
                 inFlight);
