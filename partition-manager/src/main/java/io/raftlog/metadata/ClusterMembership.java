@@ -66,7 +66,7 @@ public record ClusterMembership(
         return departed.getOrDefault(partition, Collections.emptySortedSet()).contains(nodeId);
     }
 
-    /** Returns the node's replicas that have never held entries. Only these can be empty without data loss. */
+    /** Returns the node's replicas that have not reported any entries yet. Only these may be opened empty. */
     public Set<PartitionId> blankOn(int nodeId) {
         return blank.entrySet().stream()
                 .filter(replicas -> replicas.getValue().contains(nodeId))

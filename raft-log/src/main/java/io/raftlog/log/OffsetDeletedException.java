@@ -15,7 +15,7 @@ public final class OffsetDeletedException extends IOException {
         this.startOffset = startOffset;
     }
 
-    /** Returns the log start offset at the time of the failed read. */
+    /** Returns the base offset of the log's first segment at the time of the failed read. */
     public long startOffset() {
         return startOffset;
     }

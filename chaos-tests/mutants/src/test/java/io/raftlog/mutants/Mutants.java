@@ -51,7 +51,7 @@ final class Mutants {
                     threeReplicas(
                             "anUncommittedEntryIsReplacedByTheNewLeadersOnDiskToo",
                             "AppendResult.Appended cannot be cast"),
-                    simulation("acknowledged|offset .* held|read once, and gone")),
+                    simulation("acknowledged|offset .* held|records that were read are still in the log")),
             new Mutant(
                     "M2",
                     "the partition log is not forced before a checkpoint is written",
@@ -102,7 +102,7 @@ final class Mutants {
                             "anUncommittedRecordIsNeitherReadNorFound",
                             PURE,
                             "read before it is committed"),
-                    simulation("offset .* held|read once, and gone")),
+                    simulation("offset .* held|records that were read are still in the log")),
             new Mutant(
                     "M5-leader",
                     "a new leader does not know the sequences of producers",
@@ -110,7 +110,7 @@ final class Mutants {
                             .calls(PARTITION + "AppliedCommands", "stateCopy")
                             .becomes(PARTITION + "PartitionBugs#withoutProducers")),
                     threeReplicas("aRestartOfAllReplicasKeepsEveryRecordAndSequence", "duplicate=true"),
-                    simulation("nothing twice|is unknown at")),
+                    simulation("no duplicates|is unknown at")),
             new Mutant(
                     "M5-seed",
                     "a replica that was seeded from another does not know the sequences of producers",
@@ -130,7 +130,7 @@ final class Mutants {
                             .calls(PARTITION + "CheckpointFile", "read")
                             .becomes(PARTITION + "PartitionBugs#readWithoutProducers")),
                     crashes("producers \\{"),
-                    simulation("nothing twice|state of node|is unknown at")),
+                    simulation("no duplicates|state of node|is unknown at")),
             new Mutant(
                     "M6",
                     "a retry gets the end offset of the partition instead of its original offset",
@@ -356,7 +356,7 @@ final class Mutants {
                             "losesAndDuplicatesNothing",
                             PURE,
                             "no batch is appended twice|no batch fails unless a fault is enabled"),
-                    simulation("nothing twice")),
+                    simulation("no duplicates")),
             new Mutant(
                     "M23",
                     "an unknown outcome is reported as a definite failure",
@@ -369,7 +369,7 @@ final class Mutants {
                             "aDefiniteFailureMeansNotAppended",
                             PURE,
                             "a definitely failed batch is not in the log"),
-                    simulation("certainly not appended")),
+                    simulation("refused records are not in the log")),
             new Mutant(
                     "M25-copy",
                     "a second vote in a term overwrites the first",

@@ -93,7 +93,7 @@ final class GateDecision {
                         && scan.last().isNone()
                         && base.isNone()
                 ? Optional.of("there is no entry in " + scan.directory()
-                        + ", but the cluster's metadata shows that this" + " replica has held entries")
+                        + ", but the cluster's metadata shows that this replica has held entries")
                 : Optional.empty();
     }
 

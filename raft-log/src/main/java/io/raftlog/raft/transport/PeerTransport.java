@@ -55,8 +55,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The RPC transport between Raft servers. All groups share one connection from each node to each other node.
  *
- * <p>Ratis' gRPC transport opens two streams for each group and follower, and a record passes through eight threads per
- * round trip. Each thread switch costs as much as writing the record. In this transport, the thread that creates an
+ * <p>Ratis' gRPC transport opens two streams for each group and follower, and a record passes through six threads. Each thread switch costs as much as writing the record. In this transport, the thread that creates an
  * append also writes it, and the thread that reads it also handles it.
  *
  * <p>Thread-safe.
