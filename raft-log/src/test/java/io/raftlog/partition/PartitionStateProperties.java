@@ -18,8 +18,7 @@ import net.jqwik.api.Tuple;
 /** Compares the partition's state with a model that keeps every batch forever and searches all of them. */
 class PartitionStateProperties {
     /**
-     * A producer's next step. It retries an earlier batch ({@code back} 1 is the latest), or sends a new batch that
-     * skips {@code gap} sequence numbers.
+     * A producer's next step. If {@code back} is positive, the producer retries the batch that it sent that many batches ago. Otherwise it sends a new batch that skips {@code gap} sequence numbers.
      */
     record Move(int producer, int epochStep, int back, int gap, int count) {}
 

@@ -167,7 +167,8 @@ public final class LeaderQueryHandler implements LeaderQueries {
                 }
             }
             if (batch.count() == 0 && batch.nextOffset() > offset && batch.maxTimestamp() >= 0) {
-                // An empty batch with a timestamp stands for a transaction marker. Compacted batches have none.
+                // An empty batch that replaces a transaction marker or an aborted batch keeps its timestamp. The empty
+                // batches that compaction leaves have no timestamp.
                 return batch.maxTimestamp();
             }
         }

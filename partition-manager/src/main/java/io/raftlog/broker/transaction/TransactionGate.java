@@ -111,7 +111,8 @@ public final class TransactionGate {
                         : before.thenCompose(earlier -> waitFor(writer)))
                 .whenComplete((found, failure) -> {
                     if (failure == null) {
-                        number.complete(found); // This runs the batch's append synchronously.
+                        // The caller's callback appends the batch here, before the writer's next batch is admitted.
+                        number.complete(found);
                     } else {
                         number.completeExceptionally(failure);
                     }

@@ -250,7 +250,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                 request = newAnnouncement(nextIndex);
             }
         } catch (IllegalStateException e) {
-            // Ratis reads the next index twice. If a reply has changed it in between, start again.
+            // Ratis reads the follower's next index twice, and throws if a reply has changed it in between. In that
+            // case the next attempt builds a new request.
             if (getFollower().getNextIndex() == nextIndex) {
                 throw e;
             }

@@ -52,7 +52,8 @@ class OvertakenElectionTest {
             host.addGroup(GROUP, members);
             RaftServer.Division division = opened.join().division();
             await().atMost(DEADLINE).until(() -> {
-                // The replica's own election ends at once, since no other member responds.
+                // The lock keeps the replica a candidate between the two calls. Its election would otherwise fail at
+                // once, because no other member responds.
                 synchronized (division) {
                     return RatisCandidate.create().startElection(division) && failsToBecomeLeader(division);
                 }

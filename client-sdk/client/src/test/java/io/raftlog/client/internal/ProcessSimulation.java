@@ -179,7 +179,7 @@ final class ProcessSimulation implements AutoCloseable {
         private int epoch = MemberHeartbeat.JOIN;
 
         /**
-         * Chooses the fault for the next coordinator request. It may also fence the member in the middle of a commit.
+         * Chooses the fault for the next coordinator request. As a side effect, sometimes expires the member in the middle of a commit.
          */
         private int nextFault() {
             if (!faults) {

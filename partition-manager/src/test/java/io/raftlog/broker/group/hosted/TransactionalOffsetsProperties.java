@@ -31,7 +31,7 @@ class TransactionalOffsetsProperties {
 
     private static final class Run extends KafkaGroupRequests {
         private final List<String> steps = new ArrayList<>();
-        /** All offsets, in the order of writing; -1 where the offset was removed. */
+        /** Every value written for the group's offset, oldest first. -1 is the initial state or a deletion. */
         private final List<Long> written = new ArrayList<>(List.of(-1L));
         /** By producer id, the index of the last offset of its open transaction. */
         private final Map<Long, Integer> open = new HashMap<>();
