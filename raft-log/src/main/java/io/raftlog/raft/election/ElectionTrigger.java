@@ -2,7 +2,7 @@ package io.raftlog.raft.election;
 
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ReplicaPosition;
-import io.raftlog.raft.ratis.PeerIds;
+import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.RatisCandidate;
 import java.io.IOException;

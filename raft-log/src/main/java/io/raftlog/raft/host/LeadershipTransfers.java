@@ -1,6 +1,6 @@
 package io.raftlog.raft.host;
 
-import io.raftlog.raft.ratis.PeerIds;
+import io.raftlog.raft.transport.PeerIds;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -5,7 +5,7 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteGroupState;
-import io.raftlog.raft.ratis.PeerIds;
+import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
 import java.io.IOException;
 import java.net.UnknownHostException;

@@ -4,6 +4,7 @@ import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
 import java.io.IOException;
 import java.nio.ByteBuffer;

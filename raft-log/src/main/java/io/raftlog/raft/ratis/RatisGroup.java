@@ -3,6 +3,7 @@ package io.raftlog.raft.ratis;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.RaftGroupStatus;
+import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.raft.workaround.ApplySignal;
 import io.raftlog.raft.workaround.LogFileEnd;

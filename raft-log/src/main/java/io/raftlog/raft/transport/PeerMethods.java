@@ -7,7 +7,6 @@ import io.raftlog.common.DaemonThreads;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteFailureException;
-import io.raftlog.raft.ratis.PeerIds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;

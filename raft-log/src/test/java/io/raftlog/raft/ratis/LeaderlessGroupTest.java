@@ -10,6 +10,7 @@ import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaPosition;
 import io.raftlog.raft.host.RaftHost;
+import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
-import io.raftlog.raft.ratis.PeerIds;
+import io.raftlog.raft.transport.PeerIds;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;

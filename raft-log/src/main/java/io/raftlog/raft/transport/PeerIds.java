@@ -1,4 +1,4 @@
-package io.raftlog.raft.ratis;
+package io.raftlog.raft.transport;
 
 import io.raftlog.raft.RaftMember;
 import java.util.List;
