@@ -111,6 +111,11 @@ class PeerMethodsTest {
             assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.CALL);
             CompletableFuture.runAsync(() -> assertThatThrownBy(() -> port.open(2, ECHO, DEADLINE)));
             assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.STREAM);
+
+            // Raft's connection must still be in use: the other two must not have replaced it.
+            CompletableFuture.runAsync(() -> local.propose(peer, ByteString.EMPTY));
+            var raftFrames = new DataInputStream(connections.get(0).getInputStream());
+            assertThat(Frame.readFrom(raftFrames).kind()).isEqualTo(FrameKind.PROPOSE);
         } finally {
             for (Socket connection : connections) {
                 connection.close();
