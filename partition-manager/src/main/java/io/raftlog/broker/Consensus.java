@@ -132,6 +132,7 @@ record Consensus(
                         config.nodeId(),
                         storage.directory().raft(),
                         config.addresses().raftListen(),
+                        node.budgets(),
                         config.addresses().routes(),
                         config.timing().election(),
                         storage.failStop(),

@@ -13,6 +13,7 @@ import io.raftlog.broker.listener.kafka.KafkaBackend;
 import io.raftlog.broker.listener.kafka.KafkaListener;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.storage.OpenFileLimit;
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.format.NewerCommandException;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.model.NodeAddress;
@@ -64,7 +65,7 @@ final class Listeners {
         }
     }
 
-    static GrpcListener clients(NodeConfig config, Api api, Handlers handlers, NodeThreads threads)
+    static GrpcListener clients(NodeConfig config, Api api, Handlers handlers, NodeThreads threads, NodeBudgets budgets)
             throws NodeStartException {
         NodeAddress listen = config.addresses().listen();
         requireKnownHost(listen, ConfigKeys.LISTEN);
@@ -73,26 +74,28 @@ final class Listeners {
                     listen,
                     config.clusterId(),
                     new ClientServices(api, handlers, IN_FLIGHT_BYTES_PER_STREAM),
-                    threads.requests());
+                    threads.requests(),
+                    budgets,
+                    config.limits().maxIdle());
         } catch (IOException | RuntimeException e) {
             throw refusal("the client port", listen, ConfigKeys.LISTEN, e);
         }
     }
 
-    static KafkaListener kafka(NodeAddress listen, InstantSource clock, KafkaBackend backend)
+    static KafkaListener kafka(NodeAddress listen, InstantSource clock, NodeBudgets budgets, KafkaBackend backend)
             throws NodeStartException {
         requireKnownHost(listen, ConfigKeys.KAFKA_LISTEN);
         try {
-            return KafkaListener.start(listen, clock, OpenFileLimit.now().max(), backend);
+            return KafkaListener.start(listen, clock, budgets, backend);
         } catch (IOException | RuntimeException e) {
             throw refusal("the port for Kafka clients", listen, ConfigKeys.KAFKA_LISTEN, e);
         }
     }
 
-    static HttpListener http(NodeAddress listen) throws NodeStartException {
+    static HttpListener http(NodeAddress listen, NodeBudgets budgets) throws NodeStartException {
         requireKnownHost(listen, ConfigKeys.HTTP_LISTEN);
         try {
-            return HttpListener.start(listen);
+            return HttpListener.start(listen, budgets);
         } catch (IOException | RuntimeException e) {
             throw refusal("the port for health checks and metrics", listen, ConfigKeys.HTTP_LISTEN, e);
         }

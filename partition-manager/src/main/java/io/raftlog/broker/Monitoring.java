@@ -6,9 +6,11 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.listener.http.HttpListener;
 import io.raftlog.broker.listener.http.HttpPage;
+import io.raftlog.broker.metrics.BudgetMetrics;
 import io.raftlog.broker.metrics.MetricsPage;
 import io.raftlog.broker.metrics.NodeMetrics;
 import io.raftlog.broker.runtime.Resources;
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.protocol.Refusal;
 import java.util.Optional;
@@ -26,17 +28,19 @@ record Monitoring(HttpListener listener, NodeMetrics metrics) {
     private static final String CLUSTER = "/health/cluster";
 
     /** @return empty if no HTTP port is configured */
-    static Optional<Monitoring> start(NodeConfig config, LatestMetadata images, Resources resources)
+    static Optional<Monitoring> start(
+            NodeConfig config, LatestMetadata images, NodeBudgets budgets, Resources resources)
             throws NodeStartException {
         if (config.http().isEmpty()) {
             return Optional.empty();
         }
-        HttpListener listener = resources.add(Listeners.http(config.http().get()));
+        HttpListener listener = resources.add(Listeners.http(config.http().get(), budgets));
         listener.serve("/health/live", () -> completed(HttpPage.health(true, "live")));
         listener.serve(READY, () -> completed(HttpPage.health(false, "the node is starting")));
         listener.serve(CLUSTER, () -> completed(HttpPage.health(false, "the node is starting")));
-        return Optional.of(
-                new Monitoring(listener, resources.add(new NodeMetrics(config.clusterId(), config.nodeId(), images))));
+        NodeMetrics metrics = resources.add(new NodeMetrics(config.clusterId(), config.nodeId(), images));
+        BudgetMetrics.register(budgets, metrics);
+        return Optional.of(new Monitoring(listener, metrics));
     }
 
     void serve(ServingGate gate, NodeReadiness readiness, Handlers handlers, Storage storage) {

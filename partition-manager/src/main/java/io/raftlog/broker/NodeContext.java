@@ -6,6 +6,8 @@ import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.Resources;
+import io.raftlog.broker.storage.OpenFileLimit;
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.raft.PeerPort;
 import java.time.InstantSource;
@@ -30,12 +32,17 @@ record NodeContext(
         ClusterClock clock,
         NodeNotices notices,
         NodeThreads threads,
+        NodeBudgets budgets,
         CompletableFuture<PeerPort> peerPort,
         Optional<Monitoring> monitoring,
         Resources resources) {
     static NodeContext create(NodeConfig config, Resources resources) throws NodeStartException {
         LatestMetadata images = new LatestMetadata();
-        Optional<Monitoring> monitoring = Monitoring.start(config, images, resources);
+        NodeBudgets budgets = NodeBudgets.of(
+                Runtime.getRuntime().maxMemory(),
+                OpenFileLimit.now().sockets(),
+                config.limits().budgets());
+        Optional<Monitoring> monitoring = Monitoring.start(config, images, budgets, resources);
         ClusterClock clock = new ClusterClock(InstantSource.system(), System::nanoTime);
         NodeNotices notices = new NodeNotices();
         notices.add(() -> NodeNotices.clockSkew(config.nodeId(), clock));
@@ -45,6 +52,7 @@ record NodeContext(
                 clock,
                 notices,
                 resources.add(NodeThreads.start()),
+                budgets,
                 new CompletableFuture<>(),
                 monitoring,
                 resources);

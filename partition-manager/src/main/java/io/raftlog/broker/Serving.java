@@ -3,11 +3,11 @@ package io.raftlog.broker;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.BatchValidation;
-import io.raftlog.broker.api.ByteBudget;
 import io.raftlog.broker.api.CompactionHandler;
 import io.raftlog.broker.api.FetchHandler;
 import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.api.Handlers;
+import io.raftlog.broker.api.InFlightLimit;
 import io.raftlog.broker.api.LeaderHandler;
 import io.raftlog.broker.api.LeaderQueryHandler;
 import io.raftlog.broker.api.ListOffsetsHandler;
@@ -119,7 +119,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 ? Optional.empty()
                 : Optional.of(startKafka(config.kafka().get(), node, consensus, handlers, shared));
         NodeAddress bound = node.resources()
-                .add(Listeners.clients(config, shared.api(), handlers, threads))
+                .add(Listeners.clients(config, shared.api(), handlers, threads, node.budgets()))
                 .address();
         servePeers(node, storage, consensus, gate, kafkaAddress);
         NodeAddress address = config.addresses().advertised().orElse(bound);
@@ -183,12 +183,14 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         MetadataAccess metadata = shared.metadata();
         var routing = new Routing(config.nodeId(), storage.replicas(), metadata, shared.leaders());
         var producerIds = new ProducerIds(config.nodeId(), metadata);
-        var inFlight = new ByteBudget(limits.inFlightBytes());
+        long requestBytes = node.budgets().requests().capacity();
+        // Producers get BUSY before the requests' memory is exhausted, which would pause their whole connection.
+        var inFlight = new InFlightLimit(requestBytes - requestBytes / 4);
         var produce = new ProduceHandler(
                 routing,
                 inFlight,
                 storage.space()::refusal,
-                new BatchValidation(threads.codecs(), limits.inFlightBytes() / 2),
+                new BatchValidation(threads.codecs(), requestBytes / 2),
                 new PendingAppends(
                         routing, shared.leaders(), inFlight, LEADER_WAIT_TIMEOUT, threads.timer(), threads.requests()),
                 shared.transactionGate()::number,
@@ -197,7 +199,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 node.meter());
         var fetch = new FetchHandler(
                 routing,
-                new ByteBudget(limits.fetchMemoryBytes()),
+                node.budgets().responses(),
                 limits.fetchBytes(),
                 threads.timer(),
                 threads.requests(),
@@ -287,7 +289,8 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 new TransactionalProduce(shared.transactionGate(), node.images(), shared.metadata()),
                 new KafkaGroups(shared.coordinator(), node.images()),
                 threads.requests());
-        KafkaListener listener = node.resources().add(Listeners.kafka(settings.listen(), node.clock(), backend));
+        KafkaListener listener =
+                node.resources().add(Listeners.kafka(settings.listen(), node.clock(), node.budgets(), backend));
         address.complete(settings.advertised().orElse(listener.address()));
         LOG.info("node {} serves Kafka clients at {}", node.config().nodeId(), address.join());
         return address.join();

@@ -30,6 +30,8 @@ import org.slf4j.LoggerFactory;
  * must not have flooded its log or leaked threads or memory.
  */
 abstract class AttackedNode {
+    static final int MAX_CONNECTIONS = 500;
+
     private static final int MAX_LOG_LINES = 20;
     private static final long SPARE_HEAP_BYTES = 64 << 20;
     /** Thread pools may grow to their limits. */
@@ -70,6 +72,8 @@ abstract class AttackedNode {
                 .withKafka()
                 .with(TestCluster.STEADY_LEADERS)
                 .with(Map.of(
+                        "max.connections", String.valueOf(MAX_CONNECTIONS),
+                        "max.in.flight.bytes", String.valueOf(48 << 20),
                         "fetch.max.bytes", String.valueOf(RecordBatch.DEFAULT_MAX_BYTES),
                         "fetch.memory.bytes", String.valueOf(8 * RecordBatch.DEFAULT_MAX_BYTES)))
                 .start();

@@ -32,8 +32,10 @@ import io.raftlog.protocol.v1.ProduceRequest;
 import io.raftlog.protocol.v1.Subscription;
 import io.raftlog.tier.Slow;
 import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,10 +101,11 @@ class GreedyCallersTest extends AttackedNode {
             for (int call = 0; call < 40; call++) {
                 stalled.call(1 + 2 * call, "raftlog.v1.Broker/Fetch", all.toByteArray());
             }
-            eventually()
-                    .until(() -> broker.fetch(all).getPartitions(0).getError().getCode() == ErrorCode.BUSY.id());
-            // Other clients can still write.
             cluster().append(partition, "beside");
+
+            // The responses exhaust the budget, so some fetches are refused, and then the connection is evicted.
+            assertThatThrownBy(() -> stalled.next(RawHttp2.DATA))
+                    .isInstanceOfAny(EOFException.class, SocketException.class);
         }
         eventually().until(() -> !broker.fetch(all).getPartitions(0).hasError());
     }

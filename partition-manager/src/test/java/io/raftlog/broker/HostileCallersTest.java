@@ -1,6 +1,5 @@
 package io.raftlog.broker;
 
-import static io.raftlog.broker.TestCluster.eventually;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,8 +21,11 @@ import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GroupsGrpc;
 import io.raftlog.tier.Slow;
 import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,8 +40,6 @@ import org.junit.jupiter.api.Test;
 @Slow("thousands of malicious calls")
 class HostileCallersTest extends AttackedNode {
     private static final byte[] SETTINGS = RawHttp2.frame(0, 4, 0, 0, new byte[0]);
-    /** More connections than the node accepts from one address. */
-    private static final int MANY_CONNECTIONS = 1_100;
 
     @Test
     void garbageClosesTheConnectionOnBothPorts() throws Exception {
@@ -104,20 +104,25 @@ class HostileCallersTest extends AttackedNode {
     void aMessageLargerThanTheLimitIsRefused() {
         assertRefused(
                 Status.Code.RESOURCE_EXHAUSTED,
+                () -> call(
+                        AnyMethod.of("raftlog.v1.Broker/AppendCopies", MethodDescriptor.MethodType.UNARY),
+                        new byte[21 << 20]));
+        assertRefused(
+                Status.Code.RESOURCE_EXHAUSTED,
                 () -> ClusterGrpc.newBlockingStub(channel)
                         .createTopic(CreateTopicRequest.newBuilder()
-                                .setNameBytes(ByteString.copyFrom(new byte[21 << 20]))
+                                .setNameBytes(ByteString.copyFrom(new byte[3 << 20]))
                                 .build()));
     }
 
     @Test
-    void theSizeLimitAppliesToTheDecompressedMessage() {
+    void aCompressedRequestIsRefused() {
         assertRefused(
-                Status.Code.RESOURCE_EXHAUSTED,
+                Status.Code.UNIMPLEMENTED,
                 () -> ClusterGrpc.newBlockingStub(channel)
                         .withCompression("gzip")
                         .createTopic(CreateTopicRequest.newBuilder()
-                                .setNameBytes(ByteString.copyFrom(new byte[200 << 20]))
+                                .setNameBytes(ByteString.copyFrom(new byte[16 << 20]))
                                 .build()));
     }
 
@@ -181,32 +186,30 @@ class HostileCallersTest extends AttackedNode {
     }
 
     @Test
-    void connectionsBeyondTheLimitAreClosed() throws Exception {
-        List<Socket> sockets = new ArrayList<>();
-        try {
-            for (int i = 0; i < MANY_CONNECTIONS; i++) {
-                sockets.add(new Socket("127.0.0.1", port));
+    void idleConnectionsAreClosedToAdmitNewClientsAndDisplaceNoUsedOne() throws Exception {
+        List<Closeable> idle = new ArrayList<>();
+        try (RawHttp2 used = RawHttp2.connect(port, 1 << 20)) {
+            used.call(1, "raftlog.v1.Cluster/GetMetadata", new byte[0]);
+            used.next(RawHttp2.DATA);
+            RawHttp2 oldest = RawHttp2.connect(port, 0);
+            idle.add(oldest);
+            for (int i = 0; i < MAX_CONNECTIONS; i++) {
+                idle.add(RawHttp2.connect(port, 0));
             }
-            Socket last = sockets.get(sockets.size() - 1);
-            last.setSoTimeout(10_000);
 
-            // If the node had accepted the connection, it would have sent its HTTP/2 settings.
-            assertThat(last.getInputStream().read()).isEqualTo(-1);
-            assertThatAClientWorks();
+            assertThat(ClusterGrpc.newBlockingStub(channel)
+                            .getMetadata(GetMetadataRequest.getDefaultInstance())
+                            .hasError())
+                    .isFalse();
+            assertThatThrownBy(() -> oldest.next(RawHttp2.DATA))
+                    .isInstanceOfAny(EOFException.class, SocketException.class);
+            used.call(3, "raftlog.v1.Cluster/GetMetadata", new byte[0]);
+            assertThat(used.next(RawHttp2.DATA).stream()).isEqualTo(3);
         } finally {
-            for (Socket socket : sockets) {
-                socket.close();
+            for (Closeable connection : idle) {
+                connection.close();
             }
         }
-        eventually().until(() -> {
-            try (var socket = new Socket("127.0.0.1", port)) {
-                socket.setSoTimeout(1_000);
-                socket.getOutputStream().write(concat(RawHttp2.PREFACE, SETTINGS));
-                return socket.getInputStream().read() >= 0;
-            } catch (IOException e) {
-                return false;
-            }
-        });
     }
 
     private static void assertRefused(Status.Code code, org.assertj.core.api.ThrowableAssert.ThrowingCallable call) {

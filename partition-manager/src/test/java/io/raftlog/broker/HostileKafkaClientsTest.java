@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import io.raftlog.common.DaemonThreads;
 import io.raftlog.tier.Slow;
 import java.io.EOFException;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Random;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -85,6 +87,46 @@ class HostileKafkaClientsTest extends AttackedNode {
 
             assertNothingLeaked();
             recordBaseline();
+        } finally {
+            for (RawKafkaClient client : clients) {
+                client.close();
+            }
+        }
+    }
+
+    @Test
+    void stalledRequestsAndIdleConnectionsDelayNoControlRequestAndGiveWayToALargeOne() throws Exception {
+        List<RawKafkaClient> clients = new ArrayList<>();
+        try (RawKafkaClient used = connect()) {
+            used.call(ApiKeys.METADATA, (short) 1, RawKafkaClient.metadata());
+            for (int i = 0; i < MAX_CONNECTIONS; i++) {
+                clients.add(connect());
+            }
+            for (int i = 0; i < 82; i++) {
+                RawKafkaClient stalled = connect();
+                clients.add(stalled);
+                byte[] part = i < 12
+                        ? ByteBuffer.allocate(1_100_000).putInt(32 << 20).array()
+                        : ByteBuffer.allocate(600_000).putInt(1_000_000).array();
+                DaemonThreads.start("stalled", () -> {
+                    try {
+                        stalled.out.write(part);
+                    } catch (IOException evicted) {
+                        assertThat(evicted).isNotNull();
+                    }
+                });
+            }
+
+            try (RawKafkaClient newcomer = connect()) {
+                assertThat(newcomer.call(ApiKeys.METADATA, (short) 1, RawKafkaClient.metadata())
+                                .errorCounts())
+                        .containsOnlyKeys(Errors.NONE);
+            }
+            // A node ignores the bytes after the body. Its read timeout is twice as long as this client's.
+            used.send(ApiKeys.API_VERSIONS, (short) 0, 7, new byte[8 << 20]);
+            assertThat(used.receive(ApiKeys.API_VERSIONS, (short) 0, 7).errorCounts())
+                    .containsOnlyKeys(Errors.NONE);
+            assertThat(clients.get(0).isClosed()).isTrue();
         } finally {
             for (RawKafkaClient client : clients) {
                 client.close();

@@ -187,23 +187,17 @@ class KafkaProtocolTest {
     }
 
     @Test
-    void aConnectionBeyondTheLimitIsClosedUntilAnotherEnds(@TempDir Path own) throws Exception {
+    void aConnectionBeyondTheLimitReplacesAnIdleOne(@TempDir Path own) throws Exception {
         var settings = Map.of("max.connections.per.ip", "1");
         try (TestCluster limited =
                 new TestCluster(own, 1).withKafka().with(settings).start()) {
             NodeAddress address = limited.node(1).kafkaAddress().orElseThrow();
             try (RawKafkaClient first = new RawKafkaClient(address);
                     RawKafkaClient second = new RawKafkaClient(address)) {
-                assertThat(second.isClosed()).isTrue();
-                assertThat(first.call(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()))
+                assertThat(first.isClosed()).isTrue();
+                assertThat(second.call(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()))
                         .isNotNull();
             }
-
-            eventually().ignoreExceptionsInstanceOf(IOException.class).until(() -> {
-                try (RawKafkaClient next = new RawKafkaClient(address)) {
-                    return next.call(ApiKeys.API_VERSIONS, (short) 0, new ApiVersionsRequestData()) != null;
-                }
-            });
         }
     }
 

@@ -49,6 +49,7 @@ class ArchitectureRules {
             Map.entry("client", "client"),
             Map.entry("log", "raft-log"),
             Map.entry("format", "raft-log"),
+            Map.entry("budget", "raft-log"),
             Map.entry("partition", "raft-log"),
             Map.entry("raft", "raft-log"),
             Map.entry("metadata", "partition-manager"),
@@ -150,6 +151,7 @@ class ArchitectureRules {
                 .that()
                 .resideOutsideOfPackages(
                         "io.raftlog.broker.listener.grpc..",
+                        "io.raftlog.broker.listener.http..",
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.broker.listener.network..",
                         "io.raftlog.client.routing..",

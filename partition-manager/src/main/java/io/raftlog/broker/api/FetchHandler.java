@@ -4,6 +4,8 @@ import io.raftlog.broker.api.FetchReply.Fetched;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.budget.MemoryPool;
+import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.Isolation;
@@ -42,7 +44,7 @@ public final class FetchHandler {
     static final int MAX_MIN_BYTES = FetchRound.MAX_PARTITION_BYTES / 2;
 
     private final Routing routing;
-    private final ByteBudget memory;
+    private final MemoryPool memory;
     private final int maxBytes;
 
     private final RequestTimer timer;
@@ -58,7 +60,7 @@ public final class FetchHandler {
      */
     public FetchHandler(
             Routing routing,
-            ByteBudget memory,
+            MemoryPool memory,
             int maxBytes,
             RequestTimer timer,
             Executor executor,
@@ -126,6 +128,11 @@ public final class FetchHandler {
      * reply has room. All partitions fail with BUSY if the fetch memory is exhausted.
      */
     public CompletableFuture<FetchReply<ByteBuffer>> read(FetchRequest request) {
+        return read(request, memory.lease(this));
+    }
+
+    /** @param lease the caller's lease in the pool of responses; released when the reply is closed */
+    public CompletableFuture<FetchReply<ByteBuffer>> read(FetchRequest request, Lease lease) {
         return handle(
                 new FetchRequest(
                         request.maxWait(),
@@ -134,27 +141,31 @@ public final class FetchHandler {
                         request.targets(),
                         Isolation.READ_COMMITTED),
                 new FetchRound.Order(randomStart(request), false),
-                this::readAll);
+                found -> readAll(found, lease));
     }
 
-    private FetchReply<ByteBuffer> readAll(FetchReply<StoredBatches> found) {
+    private static FetchReply<ByteBuffer> readAll(FetchReply<StoredBatches> found, Lease lease) {
         try (found) {
             long bytes = found.partitions().stream()
                     .mapToLong(partition -> partition.batches().sizeInBytes())
                     .sum();
-            if (bytes > 0 && !memory.tryAcquire(bytes)) {
-                return readAll(refuseAll(
-                        found.partitions().stream().map(Fetched::partition).toList(),
-                        new Refusal(
-                                ErrorCode.BUSY,
-                                "this node's memory for fetch responses is exhausted",
-                                "try again shortly; the limit is fetch.memory.bytes")));
+            if (bytes > 0 && !lease.tryAcquire(bytes)) {
+                return readAll(
+                        refuseAll(
+                                found.partitions().stream()
+                                        .map(Fetched::partition)
+                                        .toList(),
+                                new Refusal(
+                                        ErrorCode.BUSY,
+                                        "this node's memory for fetch responses is exhausted",
+                                        "try again shortly; the limit is fetch.memory.bytes")),
+                        lease);
             }
             try {
                 return new FetchReply<>(
-                        found.partitions().stream().map(FetchHandler::read).toList(), () -> memory.release(bytes));
+                        found.partitions().stream().map(FetchHandler::read).toList(), lease::release);
             } catch (RuntimeException | Error e) {
-                memory.release(bytes);
+                lease.release();
                 throw e;
             }
         }

@@ -6,22 +6,39 @@ import io.raftlog.protocol.Refusal;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the in-flight bytes of SDK producers, per node and per partition. Rejecting their batches with BUSY is safe,
- * because they back off and their sequence numbers preserve the order.
+ * Tracks the batches that wait for a quorum, and pushes back on SDK producers, per node and per partition. Rejecting
+ * their batches with BUSY is safe, because they back off and their sequence numbers preserve the order.
  *
- * <p>Thread-safe.
+ * <p>The memory itself is part of {@link io.raftlog.budget.NodeBudgets#requests}. Thread-safe.
  */
-final class InFlightLimit {
+public final class InFlightLimit {
     /** Keeps one slow partition from using the whole node's budget. */
     private static final long MAX_PARTITION_BYTES = 16 << 20;
 
-    private final ByteBudget node;
+    private final long maxNodeBytes;
+    private final AtomicLong unacknowledged = new AtomicLong();
     private final Map<PartitionId, Long> partitions = new HashMap<>();
 
-    InFlightLimit(long maxNodeBytes) {
-        node = new ByteBudget(maxNodeBytes);
+    private long reservedBytes;
+
+    public InFlightLimit(long maxNodeBytes) {
+        this.maxNodeBytes = maxNodeBytes;
+    }
+
+    /** Counts the batches of any client when they are admitted, and with a negative number when they complete. */
+    void add(long bytes) {
+        unacknowledged.addAndGet(bytes);
+    }
+
+    long usedBytes() {
+        return unacknowledged.get();
+    }
+
+    boolean isHalfUsed() {
+        return usedBytes() > maxNodeBytes / 2;
     }
 
     /** Reserves {@code bytes}, or returns a BUSY refusal. If nothing is reserved, any amount is granted. */
@@ -32,18 +49,19 @@ final class InFlightLimit {
                     ErrorCode.BUSY,
                     pending + " bytes are waiting to be replicated, the limit is " + MAX_PARTITION_BYTES));
         }
-        if (!node.tryAcquire(bytes)) {
+        if (reservedBytes > 0 && reservedBytes + bytes > maxNodeBytes) {
             return Optional.of(new Refusal(
                     ErrorCode.BUSY,
                     "this node has reached its limit of in-flight produce bytes",
                     "try again shortly; the limit is max.in.flight.bytes"));
         }
+        reservedBytes += bytes;
         partitions.put(partition, pending + bytes);
         return Optional.empty();
     }
 
     synchronized void release(PartitionId partition, long bytes) {
-        node.release(bytes);
+        reservedBytes -= bytes;
         partitions.computeIfPresent(partition, (id, pending) -> pending == bytes ? null : pending - bytes);
     }
 }

@@ -42,7 +42,7 @@ public final class PendingAppends {
     }
 
     private final Routing routing;
-    private final ByteBudget inFlight;
+    private final InFlightLimit inFlight;
     private final PartitionLeaders leaders;
     private final Duration timeout;
     private final RequestTimer timer;
@@ -62,7 +62,7 @@ public final class PendingAppends {
     public PendingAppends(
             Routing routing,
             PartitionLeaders leaders,
-            ByteBudget inFlight,
+            InFlightLimit inFlight,
             Duration timeout,
             RequestTimer timer,
             Executor executor) {

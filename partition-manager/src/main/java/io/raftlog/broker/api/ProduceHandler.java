@@ -70,8 +70,7 @@ public final class ProduceHandler {
     }
 
     private final Routing routing;
-    private final ByteBudget inFlight;
-    private final InFlightLimit limit;
+    private final InFlightLimit inFlight;
     private final Supplier<Optional<Refusal>> diskFull;
     private final BatchValidation validation;
     private final PendingAppends appends;
@@ -87,7 +86,7 @@ public final class ProduceHandler {
      */
     public ProduceHandler(
             Routing routing,
-            ByteBudget inFlight,
+            InFlightLimit inFlight,
             Supplier<Optional<Refusal>> diskFull,
             BatchValidation validation,
             PendingAppends appends,
@@ -97,7 +96,6 @@ public final class ProduceHandler {
             NodeMeter meter) {
         this.routing = routing;
         this.inFlight = inFlight;
-        this.limit = new InFlightLimit(inFlight.capacity());
         this.diskFull = diskFull;
         this.validation = validation;
         this.appends = appends;
@@ -231,7 +229,7 @@ public final class ProduceHandler {
     private List<CompletableFuture<Appended>> withinLimit(
             PartitionId id, List<ByteBuffer> batches, Supplier<List<CompletableFuture<Appended>>> append) {
         long bytes = batches.stream().mapToLong(ByteBuffer::remaining).sum();
-        Optional<Refusal> busy = limit.tryAcquire(id, bytes);
+        Optional<Refusal> busy = inFlight.tryAcquire(id, bytes);
         if (busy.isPresent()) {
             return Collections.nCopies(batches.size(), new RequestException(busy.get()).toFuture());
         }
@@ -241,7 +239,7 @@ public final class ProduceHandler {
             return results;
         } finally {
             CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-                    .whenComplete((done, failure) -> limit.release(id, bytes));
+                    .whenComplete((done, failure) -> inFlight.release(id, bytes));
         }
     }
 
@@ -301,7 +299,7 @@ public final class ProduceHandler {
         Optional<Refusal> refusal = result.refusal().or(() -> noSpace);
         ByteBuffer batch = result instanceof Valid valid ? valid.batch() : sent;
         if (refusal.isEmpty()) {
-            inFlight.acquire(batch.remaining());
+            inFlight.add(batch.remaining());
         }
         return new Admission(
                 logAppendTime && refusal.isEmpty() ? RecordBatch.of(batch).withLogAppendTime(clock.millis()) : batch,
@@ -320,7 +318,7 @@ public final class ProduceHandler {
                             partition, admitted.stream().map(Admission::batch).toList(), append)
                     .iterator();
         } catch (RuntimeException e) {
-            admitted.forEach(admission -> inFlight.release(admission.bytes()));
+            admitted.forEach(admission -> inFlight.add(-admission.bytes()));
             throw e;
         }
         return admissions.stream()
@@ -344,7 +342,7 @@ public final class ProduceHandler {
         int bytes = admission.bytes();
         int records = RecordBatch.of(admission.batch()).count();
         return appended.whenComplete((result, failure) -> {
-                    inFlight.release(bytes);
+                    inFlight.add(-bytes);
                     if (result instanceof Appended done && !done.duplicate()) {
                         meter.appended(partition.id(), bytes, records, System.nanoTime() - startNanos);
                     }

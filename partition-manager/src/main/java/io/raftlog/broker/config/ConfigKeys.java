@@ -403,23 +403,24 @@ public final class ConfigKeys {
                     0,
                     between(0, Integer.MAX_VALUE),
                     MEDIUM,
-                    "Maximum number of connections of Kafka clients; further ones are closed at once. 0: half of the process' limit of"
-                            + " open files, and at most one for each 16 KiB of heap.")
+                    "Maximum number of connections on each of the two ports for clients. At the limit, an idle"
+                            + " connection is closed for each new one. 0: as many as the heap allows. All ports"
+                            + " together never take more than a quarter of the limit of open files.")
             .define(
                     MAX_CONNECTIONS_PER_IP,
                     INT,
                     Integer.MAX_VALUE,
                     between(1, Integer.MAX_VALUE),
                     MEDIUM,
-                    "Maximum number of connections of Kafka clients from one address. All clients behind a proxy or"
-                            + " NAT share one address.")
+                    "Maximum number of connections from one address, on each of the two ports for clients. All"
+                            + " clients behind a proxy or NAT share one address.")
             .define(
                     CONNECTIONS_MAX_IDLE_MS,
                     LONG,
                     600_000L,
                     between(1_000, Long.MAX_VALUE),
                     LOW,
-                    "Idle time after which the connection of a Kafka client is closed.")
+                    "Idle time after which the connection of a client is closed.")
             .define(
                     SOCKET_REQUEST_MAX_BYTES,
                     INT,
@@ -431,12 +432,12 @@ public final class ConfigKeys {
             .define(
                     MAX_IN_FLIGHT_BYTES,
                     LONG,
-                    64L * MIB,
-                    between(RecordBatch.DEFAULT_MAX_BYTES, 64L * 1024 * MIB),
+                    0L,
+                    zeroOrBetween(RecordBatch.DEFAULT_MAX_BYTES, 64L * 1024 * MIB),
                     MEDIUM,
-                    "Maximum bytes of requests in flight, on each of its ports for clients."
-                            + " Above this limit, raftlog's producers get BUSY and back off, and reading from Kafka"
-                            + " clients is paused.")
+                    "Maximum bytes of the requests of all clients, from their first byte to their response. At the"
+                            + " limit, reading from clients is paused; raftlog's producers get BUSY before that. 0: an"
+                            + " eighth of the heap.")
             .define(
                     FETCH_MAX_BYTES,
                     INT,
@@ -448,11 +449,12 @@ public final class ConfigKeys {
             .define(
                     FETCH_MEMORY_BYTES,
                     LONG,
-                    64L * MIB,
-                    between(8L * MIB, 64L * 1024 * MIB),
+                    0L,
+                    zeroOrBetween(8L * MIB, 64L * 1024 * MIB),
                     LOW,
-                    "Maximum bytes of all fetch responses that are being sent. Beyond it fetches get BUSY and are"
-                            + " retried. Fetches of Kafka clients are served directly from the files and do not count.")
+                    "Maximum bytes of all responses that clients have not read yet. At the limit, fetches get BUSY and"
+                            + " are retried. Records for Kafka clients are sent directly from the files and do not"
+                            + " count. 0: a twelfth of the heap.")
             .define(
                     SEED_MAX_BYTES_PER_SECOND,
                     LONG,
@@ -463,4 +465,16 @@ public final class ConfigKeys {
                             + " lower value leaves more disk and network bandwidth for clients."));
 
     private ConfigKeys() {}
+
+    /** The range of a setting for which 0 selects a derived default. */
+    private static ConfigDef.Validator zeroOrBetween(long min, long max) {
+        ConfigDef.Validator range = between(min, max);
+        return ConfigDef.LambdaValidator.with(
+                (name, value) -> {
+                    if (!Long.valueOf(0).equals(value)) {
+                        range.ensureValid(name, value);
+                    }
+                },
+                () -> "0, or " + range);
+    }
 }

@@ -2,6 +2,7 @@ package io.raftlog.broker.config;
 
 import static io.raftlog.broker.config.ConfigSource.broken;
 
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.RaftLogPolicy;
@@ -66,20 +67,10 @@ public record NodeConfig(
      * @param listen the bind address; the port may be 0
      * @param advertised the address advertised to clients; empty: the bound address
      * @param createsTopics whether a topic is created when a client requests one that does not exist
-     */
-    public record KafkaListenerConfig(
-            NodeAddress listen,
-            Optional<NodeAddress> advertised,
-            boolean createsTopics,
-            KafkaConnections connections) {}
-
-    /**
-     * Limits of the connections of Kafka clients.
-     *
-     * @param max the maximum number of connections; 0 to derive it from the limits of the process
      * @param maxRequestBytes the maximum size of one request
      */
-    public record KafkaConnections(int max, int maxPerIp, Duration maxIdle, int maxRequestBytes) {}
+    public record KafkaListenerConfig(
+            NodeAddress listen, Optional<NodeAddress> advertised, boolean createsTopics, int maxRequestBytes) {}
 
     public record TopicDefaults(int partitions, int replicationFactor) {}
 
@@ -105,15 +96,14 @@ public record NodeConfig(
     public record Timing(Duration election, LivenessSettings liveness, Duration leaderBalance, GroupSettings groups) {}
 
     /**
-     * @param inFlightBytes the maximum size of all produce requests in flight, over all partitions
+     * @param maxIdle the idle time after which the connection of a client is closed
      * @param fetchBytes the maximum size of one fetch response
-     * @param fetchMemoryBytes the maximum size of all fetch responses that are being sent
      * @param seedBytesPerSecond the maximum rate at which replica files are sent to other nodes
      */
     public record Limits(
-            long inFlightBytes,
+            NodeBudgets.Settings budgets,
+            Duration maxIdle,
             int fetchBytes,
-            long fetchMemoryBytes,
             long seedBytesPerSecond,
             int producersPerPartition) {}
 
@@ -260,7 +250,7 @@ public record NodeConfig(
         private Limits limits() throws NodeStartException {
             int fetch = number(ConfigKeys.FETCH_MAX_BYTES);
             long memory = longNumber(ConfigKeys.FETCH_MEMORY_BYTES);
-            if (fetch > memory) {
+            if (memory > 0 && fetch > memory) {
                 throw broken(
                         place(ConfigKeys.FETCH_MAX_BYTES, ConfigKeys.FETCH_MEMORY_BYTES) + "a response of "
                                 + ConfigKeys.FETCH_MAX_BYTES + ", " + fetch + " bytes, would never fit into "
@@ -268,9 +258,13 @@ public record NodeConfig(
                         "raise " + ConfigKeys.FETCH_MEMORY_BYTES + " or lower " + ConfigKeys.FETCH_MAX_BYTES);
             }
             return new Limits(
-                    longNumber(ConfigKeys.MAX_IN_FLIGHT_BYTES),
+                    new NodeBudgets.Settings(
+                            longNumber(ConfigKeys.MAX_IN_FLIGHT_BYTES),
+                            memory,
+                            number(ConfigKeys.MAX_CONNECTIONS),
+                            number(ConfigKeys.MAX_CONNECTIONS_PER_IP)),
+                    millis(ConfigKeys.CONNECTIONS_MAX_IDLE_MS),
                     fetch,
-                    memory,
                     longNumber(ConfigKeys.SEED_MAX_BYTES_PER_SECOND),
                     number(ConfigKeys.PARTITION_MAX_PRODUCERS));
         }
@@ -292,11 +286,7 @@ public record NodeConfig(
                     listen,
                     addresses.advertised(ConfigKeys.KAFKA_ADVERTISED, ConfigKeys.KAFKA_LISTEN, listen, "Kafka clients"),
                     (Boolean) value(ConfigKeys.AUTO_CREATE_TOPICS),
-                    new KafkaConnections(
-                            number(ConfigKeys.MAX_CONNECTIONS),
-                            number(ConfigKeys.MAX_CONNECTIONS_PER_IP),
-                            millis(ConfigKeys.CONNECTIONS_MAX_IDLE_MS),
-                            number(ConfigKeys.SOCKET_REQUEST_MAX_BYTES))));
+                    number(ConfigKeys.SOCKET_REQUEST_MAX_BYTES)));
         }
 
         private String place(String key) {

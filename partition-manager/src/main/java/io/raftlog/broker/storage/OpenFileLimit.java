@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 
 /**
- * The file descriptor limit of this process, and the number of replicas that it allows. A node that runs out of
+ * The file descriptor limit of this process, and its division between replicas and connections. A node that runs out of
  * descriptors cannot write to any replica, and a large new topic would exhaust them on all nodes at once.
  *
  * <p>Immutable.
@@ -17,8 +17,10 @@ import java.lang.management.ManagementFactory;
  * @param open how many are open now
  */
 public record OpenFileLimit(long max, long open) {
-    /** The descriptors reserved for the node itself and for client connections, half for each. */
-    private static final int RESERVED = 160;
+    /** The descriptors reserved for the node itself: libraries, the metadata, and connections to other nodes. */
+    private static final int RESERVED = 80;
+
+    private static final int MIN_SOCKETS = 80;
 
     /**
      * The descriptors of an idle replica: two for the partition log (one is for zero-copy sends), and one each for the
@@ -40,7 +42,12 @@ public record OpenFileLimit(long max, long open) {
      * still usable for testing.
      */
     public int replicas() {
-        return (int) Math.max(1, Math.min(Integer.MAX_VALUE, (max - RESERVED) / PER_REPLICA));
+        return (int) Math.max(1, Math.min(Integer.MAX_VALUE, (max - RESERVED - sockets()) / PER_REPLICA));
+    }
+
+    /** Returns how many connections all ports together may accept. Replicas never count on these descriptors. */
+    public int sockets() {
+        return (int) Math.min(Integer.MAX_VALUE, Math.max(MIN_SOCKETS, max / 4));
     }
 
     /**

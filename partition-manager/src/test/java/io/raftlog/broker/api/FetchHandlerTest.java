@@ -191,7 +191,8 @@ class FetchHandlerTest {
     @Test
     void withoutBudgetAFetchFailsWithBusy() {
         first.append(MemoryNode.batch(100));
-        assertThat(node.fetchMemory.tryAcquire(MemoryNode.FETCH_MEMORY)).isTrue();
+        assertThat(node.fetchMemory.lease(this).tryAcquire(MemoryNode.FETCH_MEMORY))
+                .isTrue();
 
         assertThat(code(handler.read(request(0, 1, 0)).join(), 0)).isEqualTo(ErrorCode.BUSY);
     }
@@ -199,7 +200,8 @@ class FetchHandlerTest {
     @Test
     void zeroCopyRecordsNeedNoBudgetAndAreRetainedUntilTheReplyIsClosed() {
         first.append(MemoryNode.batch(100));
-        assertThat(node.fetchMemory.tryAcquire(MemoryNode.FETCH_MEMORY)).isTrue();
+        assertThat(node.fetchMemory.lease(this).tryAcquire(MemoryNode.FETCH_MEMORY))
+                .isTrue();
 
         FetchReply<StoredBatches> reply = handler.find(request(0, 1, 0)).join();
 

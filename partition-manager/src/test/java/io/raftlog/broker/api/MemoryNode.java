@@ -24,6 +24,8 @@ import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.broker.transaction.TransactionCommands;
 import io.raftlog.broker.transaction.TransactionCoordinator;
 import io.raftlog.broker.transaction.TransactionGate;
+import io.raftlog.budget.MemoryPool;
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.LatestMetadata;
@@ -80,9 +82,12 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     final LatestMetadata images = new LatestMetadata();
     public final List<Command> proposed = new ArrayList<>();
     public final ServingGate gate = new ServingGate();
-    public final ByteBudget inFlight = new ByteBudget(IN_FLIGHT);
+    public final InFlightLimit inFlight = new InFlightLimit(IN_FLIGHT);
     Executor codecs = Runnable::run;
-    public final ByteBudget fetchMemory = new ByteBudget(FETCH_MEMORY);
+    public final NodeBudgets budgets =
+            NodeBudgets.of(1 << 30, Integer.MAX_VALUE, new NodeBudgets.Settings(0, FETCH_MEMORY, 0, Integer.MAX_VALUE));
+
+    public final MemoryPool fetchMemory = budgets.responses();
     public final MetadataAccess metadata = new MetadataAccess(this, images, Duration.ofSeconds(5), this, Runnable::run);
     private long nanos;
     public final ReportedLeaders reported = new ReportedLeaders();

@@ -65,8 +65,8 @@ class PendingAppendsProperties {
                 case PASS_TIME -> node.runTimers();
                 case RUN_OLDEST_TASK -> run(tasks.pollFirst());
                 case RUN_NEWEST_TASK -> run(tasks.pollLast());
-                case FILL_MEMORY -> node.inFlight.tryAcquire(MemoryNode.IN_FLIGHT - node.inFlight.usedBytes());
-                case FREE_MEMORY -> node.inFlight.release(node.inFlight.usedBytes());
+                case FILL_MEMORY -> node.inFlight.add(MemoryNode.IN_FLIGHT - node.inFlight.usedBytes());
+                case FREE_MEMORY -> node.inFlight.add(-node.inFlight.usedBytes());
             }
         }
 

@@ -33,6 +33,15 @@ class OpenFileLimitTest {
     }
 
     @Test
+    void replicasStillFitWhenAllConnectionsAreOpen() {
+        for (int max = 200; max < 5_000; max += 7) {
+            OpenFileLimit limit = new OpenFileLimit(max, 80 + new OpenFileLimit(max, 0).sockets());
+
+            assertThatCode(() -> limit.requireRoomFor(limit.replicas())).doesNotThrowAnyException();
+        }
+    }
+
+    @Test
     void theLastDescriptorsAreReservedForOpenReplicas() {
         assertThatThrownBy(() -> new OpenFileLimit(300, 290).requireRoomForReplica())
                 .isInstanceOf(IOException.class)

@@ -14,7 +14,7 @@ class ReplicaCapacityTest {
     @Test
     void theLowestLimitDecidesAndIsNamed() {
         assertThat(of(1_960, MANY, LARGE))
-                .isEqualTo(new ReplicaCapacity(300, of(1_960, MANY, LARGE).limit()));
+                .isEqualTo(new ReplicaCapacity(231, of(1_960, MANY, LARGE).limit()));
         assertThat(of(1_960, MANY, LARGE).limit()).startsWith("1960 open files").contains("ulimit -n");
         assertThat(of(MANY, 2_050, LARGE).replicas()).isEqualTo(300);
         assertThat(of(MANY, 2_050, LARGE).limit()).startsWith("2050 threads").contains("TasksMax");

@@ -1,5 +1,6 @@
 package io.raftlog.raft.host;
 
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.format.Format;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
@@ -63,6 +64,7 @@ public final class RaftHost implements AutoCloseable {
     /**
      * @param directory the directory with the Raft logs of all groups, one subdirectory each
      * @param bind address on which this node's Raft port listens
+     * @param budgets limits the connections and the memory of the Raft port
      * @param routes maps another node's address to the address that this node connects to
      * @param electionTimeout a follower that receives nothing from a leader starts an election after 1 to 5/3 times
      *     this duration. A leader that reaches no majority for this long steps down
@@ -72,6 +74,7 @@ public final class RaftHost implements AutoCloseable {
             int nodeId,
             Path directory,
             NodeAddress bind,
+            NodeBudgets budgets,
             PeerRoutes routes,
             Duration electionTimeout,
             FailStop failStop,
@@ -88,6 +91,7 @@ public final class RaftHost implements AutoCloseable {
                     nodeId,
                     directory,
                     bind,
+                    NodeBudgets.ofHeap(),
                     PeerRoutes.DIRECT,
                     electionTimeout,
                     failStop,
@@ -132,6 +136,7 @@ public final class RaftHost implements AutoCloseable {
                 .setParameters(new PeerRpcType.Settings(
                                 new InetSocketAddress(
                                         config.bind().host(), config.bind().port()),
+                                config.budgets(),
                                 config.routes(),
                                 PEER_TIMEOUT,
                                 config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT),

@@ -1,6 +1,8 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.budget.NodeBudgets;
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
@@ -23,7 +25,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 record Frame(FrameKind kind, long call, Payload payload) {
     private static final int HEADER_BYTES = Byte.BYTES + Long.BYTES;
     /** The maximum frame size. It exceeds {@link PeerTransport#MAX_MESSAGE_BYTES}. */
-    static final int MAX_BYTES = 20 << 20;
+    static final int MAX_BYTES = NodeBudgets.MAX_PEER_FRAME_BYTES;
 
     static final int MAX_PAYLOAD_BYTES = MAX_BYTES - HEADER_BYTES;
 
@@ -33,7 +35,7 @@ record Frame(FrameKind kind, long call, Payload payload) {
     private static final long GROWTH_FACTOR = 4;
 
     /** An upper estimate of the heap overhead of a frame, excluding its payload. */
-    private static final int OVERHEAD_BYTES = 256;
+    static final int OVERHEAD_BYTES = 256;
 
     /** The content of a frame: either raw bytes, or a protobuf message that is serialized when the frame is written. */
     sealed interface Payload {
@@ -64,6 +66,16 @@ record Frame(FrameKind kind, long call, Payload payload) {
                 out.writeRawBytes(bytes);
             }
         }
+    }
+
+    /** Accounts for the buffer of a frame while it is read. */
+    interface Memory {
+        Memory UNLIMITED = (bytes, total) -> {};
+
+        /** Blocks until the buffer of a payload of {@code total} bytes may grow to {@code bytes}. */
+        void reserve(int bytes, int total) throws IOException;
+
+        default void received(int bytes) {}
     }
 
     /** Creates a frame whose payload is text in UTF-8. */
@@ -100,6 +112,10 @@ record Frame(FrameKind kind, long call, Payload payload) {
      * @throws IOException if the connection is closed or the frame is invalid
      */
     static Frame readFrom(DataInputStream in) throws IOException {
+        return readFrom(in, Memory.UNLIMITED);
+    }
+
+    static Frame readFrom(DataInputStream in, Memory memory) throws IOException {
         int length = in.readInt();
         if (length < HEADER_BYTES || length > MAX_BYTES) {
             throw new IOException("a frame of " + length + " bytes is not in " + HEADER_BYTES + ".." + MAX_BYTES);
@@ -107,17 +123,28 @@ record Frame(FrameKind kind, long call, Payload payload) {
         FrameKind kind = FrameKind.ofId(in.readByte());
         long call = in.readLong();
         return new Frame(
-                kind, call, new Payload.Bytes(UnsafeByteOperations.unsafeWrap(payload(in, length - HEADER_BYTES))));
+                kind,
+                call,
+                new Payload.Bytes(UnsafeByteOperations.unsafeWrap(payload(in, length - HEADER_BYTES, memory))));
     }
 
     /** Reads the payload into a buffer that grows as data arrives, because the declared length cannot be trusted. */
-    private static byte[] payload(DataInputStream in, int length) throws IOException {
-        byte[] payload = new byte[Math.min(length, INITIAL_BUFFER_BYTES)];
-        in.readFully(payload);
-        while (payload.length < length) {
-            int received = payload.length;
-            payload = Arrays.copyOf(payload, (int) Math.min(length, received * GROWTH_FACTOR));
-            in.readFully(payload, received, payload.length - received);
+    private static byte[] payload(DataInputStream in, int length, Memory memory) throws IOException {
+        int size = Math.min(length, INITIAL_BUFFER_BYTES);
+        memory.reserve(size, length);
+        byte[] payload = new byte[size];
+        for (int filled = 0; filled < length; ) {
+            if (filled == size) {
+                size = (int) Math.min(length, size * GROWTH_FACTOR);
+                memory.reserve(size, length);
+                payload = Arrays.copyOf(payload, size);
+            }
+            int read = in.read(payload, filled, size - filled);
+            if (read < 0) {
+                throw new EOFException("the connection ended within a frame");
+            }
+            memory.received(read);
+            filled += read;
         }
         return payload;
     }

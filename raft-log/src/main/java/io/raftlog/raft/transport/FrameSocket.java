@@ -24,9 +24,16 @@ final class FrameSocket implements Closeable {
     private final Socket socket;
     private final DataInputStream in;
     private final FrameWriter writer;
+    private final @Nullable ConnectionBudget budget;
     private volatile @Nullable IOException writeFailure;
 
     FrameSocket(Socket socket) throws IOException {
+        this(socket, null);
+    }
+
+    /** @param budget null for a connection that this node has opened, which reads one reply at a time */
+    FrameSocket(Socket socket, @Nullable ConnectionBudget budget) throws IOException {
+        this.budget = budget;
         socket.setTcpNoDelay(true);
         this.socket = socket;
         this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES));
@@ -59,7 +66,18 @@ final class FrameSocket implements Closeable {
     /** Blocks until a whole frame is read. If a failed write closed the connection, throws the write's exception. */
     Frame read() throws IOException {
         try {
-            return Frame.readFrom(in);
+            return read(budget == null ? Frame.Memory.UNLIMITED : budget);
+        } finally {
+            if (budget != null) {
+                budget.takeLease().release();
+            }
+        }
+    }
+
+    /** Like {@link #read()}, but the frame stays counted in {@code memory}. */
+    Frame read(Frame.Memory memory) throws IOException {
+        try {
+            return Frame.readFrom(in, memory);
         } catch (IOException e) {
             IOException cause = writeFailure;
             throw cause == null ? e : cause;
@@ -73,6 +91,9 @@ final class FrameSocket implements Closeable {
     /** Like {@link FrameWriter#write}, but throws if the connection is broken. */
     void write(Frame frame) throws IOException {
         writer.write(frame);
+        if (budget != null) {
+            budget.markActive();
+        }
         IOException failure = writeFailure;
         if (failure != null) {
             throw failure;

@@ -1,5 +1,8 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.budget.MemoryPool.Lease;
+import io.raftlog.budget.NodeBudgets;
+import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
 import java.io.Closeable;
@@ -15,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -50,50 +52,32 @@ final class PeerListener implements Closeable {
     /** The timeout of each read and write of a stream. A receiver may pause reading while it writes to its disk. */
     private static final Duration STREAM_TIMEOUT = Duration.ofMinutes(1);
 
-    private static final int MAX_CONNECTIONS = 256;
     private static final long ACCEPTOR_JOIN_TIMEOUT_MS = 1_000;
     private static final long ACCEPT_BACKOFF_NANOS = 100_000_000;
-    /**
-     * The maximum total size of the calls in progress. It is several times the senders' in-flight limit, because a call
-     * that has timed out at the sender may still be running on this node.
-     */
-    private static final long MAX_IN_FLIGHT_BYTES = 64 << 20;
-
     /** Reading from a connection pauses while its unwritten replies exceed this size. */
-    private static final long MAX_UNREAD_BYTES = 4 << 20;
+    private static final long MAX_UNREAD_BYTES = 32 << 10;
 
     private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
-    private static final long WARN_INTERVAL_NANOS = 60_000_000_000L;
 
     private final ServerSocket listener;
     private final Calls calls;
+    private final NodeBudgets budgets;
     /** The writer of each connection; {@link #UNIDENTIFIED} until its preamble was read. */
     private final Map<Socket, FrameWriter> connections = new ConcurrentHashMap<>();
 
     /** The connections that carry a stream instead of calls. */
     private final Set<Socket> streams = ConcurrentHashMap.newKeySet();
 
-    /** The total size of Raft's calls in progress. */
-    private final AtomicLong raftBytes = new AtomicLong();
-
-    /**
-     * The total size of {@link PeerMethods} calls in progress, limited separately so that appends cannot stall them.
-     */
-    private final AtomicLong methodBytes = new AtomicLong();
-
-    /** The number of refused connections. This field and {@link #warnedAtNanos} are confined to the acceptor thread. */
-    private long refused;
-
-    private long warnedAtNanos = System.nanoTime() - WARN_INTERVAL_NANOS;
     private volatile boolean closed;
     private @Nullable Thread acceptor;
 
-    private PeerListener(ServerSocket listener, Calls calls) {
+    private PeerListener(ServerSocket listener, Calls calls, NodeBudgets budgets) {
+        this.budgets = budgets;
         this.listener = listener;
         this.calls = calls;
     }
 
-    static PeerListener open(InetSocketAddress address, Calls calls) throws IOException {
+    static PeerListener open(InetSocketAddress address, Calls calls, NodeBudgets budgets) throws IOException {
         var listener = new ServerSocket();
         try {
             listener.setReuseAddress(true);
@@ -102,7 +86,7 @@ final class PeerListener implements Closeable {
             listener.close();
             throw new IOException("cannot listen on " + address + ": " + e.getMessage(), e);
         }
-        var peers = new PeerListener(listener, calls);
+        var peers = new PeerListener(listener, calls, budgets);
         peers.acceptor = DaemonThreads.start("raft-accept-" + address.getPort(), peers::accept);
         return peers;
     }
@@ -115,13 +99,15 @@ final class PeerListener implements Closeable {
         while (!closed) {
             try {
                 Socket socket = listener.accept();
-                if (!tryMakeRoom()) {
-                    logRefusedConnection(socket);
+                Runnable close = () -> closeQuietly(socket);
+                Optional<Slot> slot = budgets.peerConnections().admit(socket.getInetAddress(), close);
+                if (slot.isEmpty()) {
                     socket.close();
                     continue;
                 }
                 connections.put(socket, UNIDENTIFIED);
-                DaemonThreads.start("raft-calls-" + socket.getPort(), () -> serve(socket));
+                var budget = new ConnectionBudget(socket, slot.get(), budgets.peerFrames(), close);
+                DaemonThreads.start("raft-calls-" + socket.getPort(), () -> serve(socket, budget));
                 if (closed) {
                     closeQuietly(socket);
                 }
@@ -135,44 +121,12 @@ final class PeerListener implements Closeable {
         }
     }
 
-    /**
-     * Returns whether another connection can be accepted. At the limit, evicts a connection that has not sent its
-     * preamble.
-     */
-    private boolean tryMakeRoom() {
-        if (connections.size() < MAX_CONNECTIONS) {
-            return true;
-        }
-        Optional<Socket> unidentified = connections.entrySet().stream()
-                .filter(connection -> connection.getValue() == UNIDENTIFIED)
-                .map(Map.Entry::getKey)
-                .findAny();
-        unidentified.ifPresent(socket -> {
-            connections.remove(socket);
-            closeQuietly(socket);
-        });
-        return unidentified.isPresent();
-    }
-
-    /** Logs a refused connection at most once a minute, so that a reconnecting client cannot flood the log. */
-    private void logRefusedConnection(Socket socket) {
-        refused++;
-        if (System.nanoTime() - warnedAtNanos >= WARN_INTERVAL_NANOS) {
-            warnedAtNanos = System.nanoTime();
-            LOG.warn(
-                    "reached the limit of {} peer connections; refusing the connection from {} ({} refused so far)",
-                    MAX_CONNECTIONS,
-                    socket.getRemoteSocketAddress(),
-                    refused);
-        }
-    }
-
-    private void serve(Socket socket) {
+    private void serve(Socket socket, ConnectionBudget budget) {
         try (socket) {
             socket.setSoTimeout(PREAMBLE_TIMEOUT_MS);
             Preamble.check(new DataInputStream(socket.getInputStream()));
             socket.setSoTimeout(0);
-            var frames = new FrameSocket(socket);
+            var frames = new FrameSocket(socket, budget);
             FrameWriter replies = frames.writer();
             connections.put(socket, replies);
             while (!closed && !socket.isClosed()) {
@@ -180,17 +134,15 @@ final class PeerListener implements Closeable {
                     LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
                     continue;
                 }
-                Frame request = frames.read();
+                Frame request = frames.read(budget);
+                budget.markActive();
                 if (request.kind() == FrameKind.STREAM) {
+                    budget.takeLease().release();
                     streams.add(socket);
                     serveStream(request, frames);
                     return;
                 }
-                AtomicLong inFlightBytes = request.kind() == FrameKind.CALL ? methodBytes : raftBytes;
-                dispatch(request, replies, inFlightBytes);
-                while (inFlightBytes.get() > MAX_IN_FLIGHT_BYTES && !closed && !socket.isClosed()) {
-                    LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
-                }
+                dispatch(request, replies, budget.takeLease());
             }
         } catch (IOException e) {
             if (!closed) {
@@ -201,6 +153,7 @@ final class PeerListener implements Closeable {
         } finally {
             connections.remove(socket);
             streams.remove(socket);
+            budget.release();
         }
     }
 
@@ -214,10 +167,9 @@ final class PeerListener implements Closeable {
         }
     }
 
-    private void dispatch(Frame request, FrameWriter replies, AtomicLong inFlightBytes) {
+    private void dispatch(Frame request, FrameWriter replies, Lease memory) {
         CompletableFuture<Frame.Payload> reply;
-        int bytes = request.weight();
-        inFlightBytes.addAndGet(bytes);
+        memory.pin();
         try {
             reply = calls.handle(request.kind(), request.bytes());
         } catch (IOException | RuntimeException e) {
@@ -225,7 +177,7 @@ final class PeerListener implements Closeable {
         }
         long call = request.call();
         reply.whenComplete((payload, failure) -> {
-            inFlightBytes.addAndGet(-bytes);
+            memory.release();
             replies.write(
                     failure == null
                             ? reply(call, payload)

@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.OpeningGroups;
@@ -26,6 +27,7 @@ public final class PeerRpcType implements RpcType {
      */
     public record Settings(
             InetSocketAddress bind,
+            NodeBudgets budgets,
             PeerRoutes routes,
             Duration timeout,
             Duration heartbeatInterval,

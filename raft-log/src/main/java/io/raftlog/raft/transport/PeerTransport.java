@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.PeerPort;
@@ -86,6 +87,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final RpcType type;
     private final RaftServer server;
     private final InetSocketAddress bind;
+    private final NodeBudgets budgets;
     private final Duration timeout;
     private final Duration heartbeatInterval;
     private final PeerCalls calls;
@@ -107,6 +109,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.type = type;
         this.server = server;
         this.bind = settings.bind();
+        this.budgets = settings.budgets();
         this.timeout = settings.timeout();
         this.heartbeatInterval = settings.heartbeatInterval();
         this.votes = settings.votes();
@@ -135,7 +138,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     @Override
     public synchronized void start() throws IOException {
         blockingCalls.prestartAllCoreThreads();
-        listener = PeerListener.open(bind, calls);
+        listener = PeerListener.open(bind, calls, budgets);
         long period = Math.max(1, timeout.toMillis() / 4);
         timeoutExecutor.scheduleWithFixedDelay(this::closeStuck, period, period, TimeUnit.MILLISECONDS);
         long interval = heartbeatInterval.toMillis();

@@ -4,6 +4,7 @@ import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.raft.RemoteFailureException;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -249,7 +250,8 @@ class PeerConnectionTest {
     }
 
     private PeerListener listen(PeerListener.Calls calls) throws IOException {
-        var listener = PeerListener.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), calls);
+        var listener = PeerListener.open(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), calls, NodeBudgets.ofHeap());
         opened.add(listener);
         return listener;
     }

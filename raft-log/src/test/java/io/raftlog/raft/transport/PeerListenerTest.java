@@ -3,6 +3,8 @@ package io.raftlog.raft.transport;
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.budget.NodeBudgets;
+import io.raftlog.common.DaemonThreads;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -20,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -29,9 +32,7 @@ class PeerListenerTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final Frame.Payload LARGE = new Frame.Payload.Bytes(ByteString.copyFrom(new byte[64 << 10]));
     private static final int MANY_CALLS = 1_000_000;
-    /** Must match the connection limit of {@link PeerListener}. */
-    private static final int MAX_CONNECTIONS = 256;
-
+    private final NodeBudgets budgets = NodeBudgets.of(384 << 20, Integer.MAX_VALUE, NodeBudgets.Settings.DEFAULT);
     private final ExecutorService slow = Executors.newFixedThreadPool(4);
     private final AtomicInteger handled = new AtomicInteger();
     private final List<AutoCloseable> opened = new ArrayList<>();
@@ -66,7 +67,7 @@ class PeerListenerTest {
             return !caller.isAlive();
         });
 
-        // The listener stops reading once the socket buffers are full and 4 MiB of replies are queued.
+        // The listener stops reading once the socket buffers are full and some replies are queued.
         assertThat(handled.get()).isLessThan(1_000);
         assertThat(slow.invokeAll(Collections.nCopies(4, () -> "free"), DEADLINE.toSeconds(), TimeUnit.SECONDS))
                 .allMatch(Future::isDone)
@@ -90,19 +91,58 @@ class PeerListenerTest {
     }
 
     @Test
-    void anUnidentifiedConnectionIsClosedToAdmitANode() throws Exception {
+    void idleConnectionsAreClosedToAdmitANodeAndNeverDisplaceOne() throws Exception {
         PeerListener listener = listen((kind, payload) -> CompletableFuture.completedFuture(LARGE));
-        for (int i = 0; i < MAX_CONNECTIONS; i++) {
-            Socket silent = new Socket(
-                    InetAddress.getLoopbackAddress(), listener.address().getPort());
-            opened.add(silent);
+        PeerConnection established = node(listener);
+        assertThat(established.call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
+
+        for (int i = 0; i < 2 * budgets.peerConnections().limit(); i++) {
+            connect(listener);
         }
 
+        assertThat(node(listener).call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
+        assertThat(established.call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
+        assertThat(budgets.peerConnections().usage().evicted()).isPositive();
+    }
+
+    @Test
+    void unfinishedFramesStayWithinTheBudgetAndGiveWayToANode() throws Exception {
+        var peakBytes = new AtomicLong();
+        PeerListener listener = listen((kind, payload) -> {
+            peakBytes.accumulateAndGet(budgets.peerFrames().usedBytes(), Math::max);
+            return CompletableFuture.completedFuture(LARGE);
+        });
+        PeerConnection node = node(listener);
+        assertThat(node.call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
+        byte[] unfinished = ByteBuffer.allocate(16 << 20)
+                .putInt(Frame.MAX_BYTES)
+                .put(FrameKind.APPEND.id())
+                .array();
+
+        for (int i = 0; i < 12; i++) {
+            Socket stalled = connect(listener);
+            DaemonThreads.start("stalled", () -> {
+                try {
+                    stalled.getOutputStream().write(unfinished);
+                } catch (IOException evicted) {
+                    assertThat(evicted).isNotNull();
+                }
+            });
+        }
+        await().until(() -> budgets.peerFrames().usage().waiting() > 0);
+
+        for (int bytes : new int[] {100, 2 << 20, 17 << 20}) {
+            assertThat(node.call(FrameKind.APPEND, new Frame.Payload.Bytes(ByteString.copyFrom(new byte[bytes]))))
+                    .succeedsWithin(DEADLINE);
+        }
+        assertThat(peakBytes.get()).isLessThan(budgets.peerFrames().capacity() + Frame.MAX_BYTES + (1 << 20));
+        await().until(() -> budgets.peerFrames().usage().evicted() > 0);
+    }
+
+    private PeerConnection node(PeerListener listener) throws IOException {
         PeerConnection node = PeerConnection.to(listener.address(), "n2");
         opened.add(() -> node.close(new IOException("the test is over")));
-
-        assertThat(node.call(FrameKind.PROBE, new Frame.Payload.Bytes(ByteString.EMPTY)))
-                .succeedsWithin(DEADLINE);
+        return node;
     }
 
     /** Sends calls until the connection is closed. */
@@ -119,7 +159,7 @@ class PeerListenerTest {
     }
 
     private PeerListener listen(PeerListener.Calls calls) throws IOException {
-        var listener = PeerListener.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), calls);
+        var listener = PeerListener.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), calls, budgets);
         opened.add(listener);
         return listener;
     }

@@ -3,6 +3,7 @@ package io.raftlog.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.OpeningGroups;
@@ -167,6 +168,7 @@ class PeerTransportTest {
     private static PeerTransport transport(RaftServer server) {
         var settings = new PeerRpcType.Settings(
                 new InetSocketAddress("127.0.0.1", 0),
+                NodeBudgets.ofHeap(),
                 PeerRoutes.DIRECT,
                 Duration.ofSeconds(10),
                 Duration.ofSeconds(10),

@@ -71,7 +71,8 @@ final class BrokerService {
                 /* requiresReadyNode= */ true,
                 request -> READ.topics(
                         request.getPartitionsList(), entry -> new Resource.TopicId(topicId(entry.getPartition()))),
-                (caller, request) -> handlers.fetch().read(fetchRequest(request)),
+                (caller, request) -> handlers.fetch()
+                        .read(fetchRequest(request), CallBudget.current().response()),
                 (reply, result) -> result.accept(reply.partitions().stream()
                         .flatMap(fetched -> fetched.failure().stream())
                         .findFirst()
@@ -100,8 +101,9 @@ final class BrokerService {
                 // Copies bypass the topic's limits, so they also need the ALTER permission.
                 request -> List.of(
                         WRITE.topic(topicId(request.getPartition())), ALTER.topic(topicId(request.getPartition()))),
-                (caller, request) -> handlers.produce()
-                        .copy(Protos.partitionId(request.getPartition()), buffers(request.getBatchesList()))
+                (caller, request) -> CallBudget.current()
+                        .retainRequestUntil(handlers.produce()
+                                .copy(Protos.partitionId(request.getPartition()), buffers(request.getBatchesList())))
                         .thenApply(next -> AppendCopiesResponse.newBuilder()
                                 .setNextOffset(next)
                                 .build()));

@@ -1,193 +1,268 @@
 package io.raftlog.broker.listener.grpc;
 
-import io.grpc.Context;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
-import io.grpc.Status;
-import io.raftlog.common.DaemonThreads;
-import io.raftlog.protocol.v1.BrokerGrpc;
-import java.net.SocketAddress;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListener;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.raftlog.broker.listener.network.BoundedAcceptor;
+import io.raftlog.broker.listener.network.LimitedReads;
+import io.raftlog.budget.MemoryPool.Lease;
+import io.raftlog.budget.NodeBudgets;
+import io.raftlog.budget.SlotPool.Slot;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the duration and memory of gRPC calls, to protect against callers that send slowly or never read the response.
- * A unary call must finish within a time limit, including the time that the caller takes to read. Buffered bytes
- * (partial requests and unsent responses) are limited per connection and in total. A call that exceeds a limit is
- * cancelled.
- *
- * <p>Fetch responses are limited by {@code fetch.memory.bytes} instead. Streams send only while their caller reads.
+ * Applies the node's budgets to gRPC's connections. gRPC reports a message only once the application has requested it,
+ * and cannot pause a connection, so this class observes the HTTP/2 frames below gRPC. Each call has a {@link
+ * CallBudget}. An eviction closes the whole connection.
  *
  * <p>Thread-safe.
  */
-final class CallLimits extends ServerStreamTracer.Factory implements AutoCloseable {
-    private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
-    private static final long MAX_CONNECTION_BYTES = 64 << 20;
-    private static final long MIN_TOTAL_LIMIT_BYTES = 128 << 20;
-    /** A connection that buffers at most this many bytes is exempt from the total limit. */
-    private static final long FAIR_SHARE_BYTES = 1 << 20;
+final class CallLimits {
+    /** The size of a socket read while memory is scarce. The rest of a read is decoded even after a pause. */
+    private static final int SCARCE_READ_BYTES = 8 << 10;
 
+    /** Passes a call to gRPC, which asks for its tracer while it handles the call's headers. */
+    private static final ThreadLocal<@Nullable CallBudget> STARTING = new ThreadLocal<>();
+
+    private final NodeBudgets budgets;
+    private final Set<String> streamingPaths;
     private final Duration timeout;
-    private final long maxConnectionBytes;
-    private final long maxTotalBytes;
-    private final AtomicLong totalBuffered = new AtomicLong();
-    private final Map<SocketAddress, Connection> connections = new ConcurrentHashMap<>();
-    private final ScheduledThreadPoolExecutor scheduler =
-            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftlog-call-limits"));
 
-    /** A connection with at least one call. */
-    private static final class Connection {
-        private final AtomicLong buffered = new AtomicLong();
-        /** The number of open calls. Changed only inside the atomic operations of {@code connections}. */
-        private int calls;
-    }
-
-    CallLimits() {
-        this(
-                CALL_TIMEOUT,
-                MAX_CONNECTION_BYTES,
-                Math.max(MIN_TOTAL_LIMIT_BYTES, Runtime.getRuntime().maxMemory() / 4));
-    }
-
-    CallLimits(Duration timeout, long maxConnectionBytes, long maxTotalBytes) {
+    /** @param timeout the time limit of a unary call, including the time that the caller takes to send and to read */
+    CallLimits(NodeBudgets budgets, List<ServerServiceDefinition> services, Duration timeout) {
+        this.budgets = budgets;
         this.timeout = timeout;
-        this.maxConnectionBytes = maxConnectionBytes;
-        this.maxTotalBytes = maxTotalBytes;
-        // Nearly every timeout is cancelled, and must not stay in the queue until it is due.
-        scheduler.setRemoveOnCancelPolicy(true);
+        this.streamingPaths = services.stream()
+                .flatMap(service -> service.getMethods().stream())
+                .map(ServerMethodDefinition::getMethodDescriptor)
+                .filter(method -> method.getType() != MethodDescriptor.MethodType.UNARY)
+                .map(method -> "/" + method.getFullMethodName())
+                .collect(Collectors.toSet());
     }
 
-    /** Returns the total size of all partial requests and unsent responses, in bytes. */
-    long buffered() {
-        return totalBuffered.get();
-    }
-
-    @Override
-    public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
-        return new Call();
-    }
-
-    @Override
-    public void close() {
-        scheduler.shutdownNow();
-    }
-
-    /** Tracks one call. Its fields are guarded by its own lock. */
-    private final class Call extends ServerStreamTracer {
-        private Context.@Nullable CancellableContext context;
-        private @Nullable SocketAddress caller;
-        private @Nullable Connection connection;
-        private @Nullable Future<?> timeoutTask;
-        private boolean countsResponses;
-        private boolean closed;
-        private long buffered;
-        /** Bytes of the message that is being received. */
-        private long received;
-
-        @Override
-        public synchronized Context filterContext(Context parent) {
-            Context.CancellableContext cancellable = parent.withCancellation();
-            context = cancellable;
-            return cancellable;
-        }
-
-        @Override
-        public synchronized void serverCallStarted(ServerCallInfo<?, ?> call) {
-            if (closed) {
-                return;
-            }
-            SocketAddress from = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-            if (from != null) {
-                connection = connections.compute(from, (address, known) -> {
-                    Connection entry = known == null ? new Connection() : known;
-                    entry.calls++;
-                    entry.buffered.addAndGet(buffered);
-                    return entry;
+    NettyServerBuilder install(NettyServerBuilder server) {
+        return server.channelFactory(() -> BoundedAcceptor.newChannel(
+                        budgets.grpcConnections(),
+                        (channel, slot) -> channel.pipeline().addFirst(new Connection(channel, slot))))
+                .addStreamTracerFactory(new ServerStreamTracer.Factory() {
+                    @Override
+                    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+                        return Objects.requireNonNull(STARTING.get(), "a call has bypassed its connection's limits");
+                    }
                 });
-                caller = from;
-            }
-            MethodDescriptor<?, ?> method = call.getMethodDescriptor();
-            if (method.getType() == MethodDescriptor.MethodType.UNARY) {
-                countsResponses = !method.getFullMethodName()
-                        .equals(BrokerGrpc.getFetchMethod().getFullMethodName());
-                timeoutTask = scheduleTimeout(() -> cancel("timed out after " + timeout.toSeconds() + " s"));
-            }
+    }
+
+    /** The first handler of a connection's pipeline. Confined to the connection's event loop. */
+    private final class Connection extends ChannelDuplexHandler implements CallBudget.Connection {
+        private final Channel channel;
+        private final Slot slot;
+        private final Map<Integer, CallBudget> calls = new HashMap<>();
+
+        /** The frames that the socket has not taken, such as the answers to a flood of pings. */
+        private final Lease backlog;
+
+        private @Nullable Http2Connection http2;
+        private @Nullable Lease awaited;
+        private long writtenSinceFlush;
+
+        Connection(Channel channel, Slot slot) {
+            this.channel = channel;
+            this.slot = slot;
+            this.backlog = budgets.responses().lease(slot.address(), this::abort);
+            channel.config()
+                    .setRecvByteBufAllocator(new LimitedReads(
+                            () -> budgets.requests().isScarce() ? SCARCE_READ_BYTES : Integer.MAX_VALUE));
         }
 
-        private @Nullable Future<?> scheduleTimeout(Runnable action) {
-            try {
-                return scheduler.schedule(action, timeout.toMillis(), TimeUnit.MILLISECONDS);
-            } catch (RejectedExecutionException stopping) {
-                return null;
+        private void abort() {
+            BoundedAcceptor.abort(channel);
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object bytes) {
+            // gRPC adds its handler when the protocol is negotiated.
+            Http2ConnectionHandler grpc = http2 == null ? context.pipeline().get(Http2ConnectionHandler.class) : null;
+            if (grpc != null) {
+                http2 = grpc.connection();
+                grpc.decoder().frameListener(new Frames(grpc.decoder().frameListener()));
+                http2.addListener(new Http2ConnectionAdapter() {
+                    @Override
+                    public void onStreamClosed(Http2Stream stream) {
+                        end(stream.id());
+                    }
+                });
+            }
+            context.fireChannelRead(bytes);
+        }
+
+        private void start(int stream, boolean streaming) throws Http2Exception {
+            if (calls.containsKey(stream)) {
+                throw Http2Exception.streamError(stream, Http2Error.PROTOCOL_ERROR, "a request has no trailers");
+            }
+            var call = new CallBudget(
+                    this,
+                    budgets.grpcCalls()
+                            .admit(slot.address(), this::abort)
+                            .orElseThrow(() ->
+                                    Http2Exception.streamError(stream, Http2Error.REFUSED_STREAM, "too many calls")),
+                    budgets.responses().lease(slot.address(), this::abort),
+                    streaming);
+            if (!streaming) {
+                call.expireWith(channel.eventLoop().schedule(call::timeOut, timeout.toMillis(), TimeUnit.MILLISECONDS));
+            }
+            calls.put(stream, call);
+            STARTING.set(call);
+        }
+
+        private void end(int stream) {
+            CallBudget call = calls.remove(stream);
+            if (call != null) {
+                call.release();
+                if (call.hasMessage()) {
+                    slot.markActive(!calls.isEmpty());
+                }
             }
         }
 
         @Override
-        public synchronized void inboundWireSize(long bytes) {
-            received += bytes;
-            addBuffered(bytes);
+        public Lease newRequest() {
+            return budgets.requests().lease(slot.owner(), this::abort);
         }
 
         @Override
-        public synchronized void inboundMessageRead(int number, long wireSize, long uncompressedSize) {
-            addBuffered(-received);
-            received = 0;
-        }
-
-        @Override
-        public synchronized void outboundWireSize(long bytes) {
-            if (countsResponses) {
-                addBuffered(bytes);
+        public void reserve(Lease lease, long received, long total) {
+            if (awaited != null) {
+                // These bytes came with the read that paused the connection.
+                lease.resize(Math.max(lease.bytes(), received));
+            } else if (!lease.reserve(received, total, () -> channel.eventLoop().execute(this::resume))) {
+                awaited = lease;
+                channel.config().setAutoRead(false);
             }
         }
 
-        private void addBuffered(long bytes) {
-            if (closed) {
+        private void resume() {
+            awaited = null;
+            channel.config().setAutoRead(true);
+        }
+
+        @Override
+        public void markActive() {
+            slot.markActive(true);
+        }
+
+        /** Netty's HTTP/2 handler requests another read after each one, even if auto-read is off. */
+        @Override
+        public void read(ChannelHandlerContext context) {
+            if (awaited == null) {
+                context.read();
+            }
+        }
+
+        @Override
+        public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+            writtenSinceFlush += message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
+            context.write(message, promise);
+        }
+
+        /** Counts only what remains after the flush, so a caller that reads promptly takes no lease. */
+        @Override
+        public void flush(ChannelHandlerContext context) {
+            context.flush();
+            if (http2 == null || !channel.isActive()) {
                 return;
             }
-            buffered += bytes;
-            long total = totalBuffered.addAndGet(bytes);
-            long ofConnection = connection == null ? 0 : connection.buffered.addAndGet(bytes);
-            if (bytes > 0
-                    && (ofConnection > maxConnectionBytes
-                            || (total > maxTotalBytes && ofConnection > FAIR_SHARE_BYTES))) {
-                cancel("its connection has " + ofConnection + " bytes buffered here");
+            List<CallBudget> blocked = new ArrayList<>();
+            for (Map.Entry<Integer, CallBudget> entry : calls.entrySet()) {
+                Http2Stream stream = entry.getValue().hasResponse() ? http2.stream(entry.getKey()) : null;
+                if (stream != null && http2.remote().flowController().hasFlowControlled(stream)) {
+                    blocked.add(entry.getValue());
+                } else if (stream != null) {
+                    entry.getValue().flushed();
+                }
             }
-        }
-
-        /**
-         * Cancels the call as if its deadline had passed. gRPC then resets the stream, even if data is still waiting to
-         * be sent.
-         */
-        private synchronized void cancel(String reason) {
-            if (context != null) {
-                context.cancel(new TimeoutException(reason));
-            }
+            blocked.forEach(call -> call.blocked(writtenSinceFlush / blocked.size()));
+            backlog.progress(channel.isWritable() ? writtenSinceFlush : 0);
+            backlog.resize(channel.bytesBeforeWritable());
+            writtenSinceFlush = 0;
         }
 
         @Override
-        public synchronized void streamClosed(Status status) {
-            closed = true;
-            totalBuffered.addAndGet(-buffered);
-            if (connection != null && caller != null) {
-                connection.buffered.addAndGet(-buffered);
-                connections.computeIfPresent(caller, (address, known) -> --known.calls == 0 ? null : known);
+        public void channelInactive(ChannelHandlerContext context) {
+            context.fireChannelInactive();
+            List.copyOf(calls.keySet()).forEach(this::end);
+            backlog.release();
+        }
+
+        /** Sees the frames before gRPC does. */
+        private final class Frames extends Http2FrameListenerDecorator {
+            Frames(Http2FrameListener grpc) {
+                super(grpc);
             }
-            if (timeoutTask != null) {
-                timeoutTask.cancel(false);
+
+            @Override
+            public void onHeadersRead(
+                    ChannelHandlerContext context,
+                    int stream,
+                    Http2Headers headers,
+                    int dependency,
+                    short weight,
+                    boolean exclusive,
+                    int padding,
+                    boolean endOfStream)
+                    throws Http2Exception {
+                start(stream, streamingPaths.contains(String.valueOf(headers.path())));
+                try {
+                    super.onHeadersRead(context, stream, headers, dependency, weight, exclusive, padding, endOfStream);
+                } finally {
+                    STARTING.remove();
+                }
             }
-            if (context != null) {
-                context.cancel(null);
+
+            /**
+             * gRPC keeps each frame until its message is complete. It gets a copy, because a slice of one byte would
+             * retain the socket's whole buffer. It gets no empty frames, which flow control does not limit.
+             */
+            @Override
+            public int onDataRead(
+                    ChannelHandlerContext context, int stream, ByteBuf data, int padding, boolean endOfStream)
+                    throws Http2Exception {
+                if (!data.isReadable() && !endOfStream) {
+                    return padding;
+                }
+                byte[] bytes = ByteBufUtil.getBytes(data);
+                CallBudget call = calls.get(stream);
+                if (call != null) {
+                    call.received(bytes);
+                }
+                return super.onDataRead(context, stream, Unpooled.wrappedBuffer(bytes), padding, endOfStream);
             }
         }
     }

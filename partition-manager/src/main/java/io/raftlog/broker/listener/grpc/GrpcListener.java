@@ -1,5 +1,7 @@
 package io.raftlog.broker.listener.grpc;
 
+import io.grpc.Codec;
+import io.grpc.DecompressorRegistry;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
@@ -8,7 +10,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.listener.network.BoundedAcceptor;
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
@@ -28,13 +30,11 @@ public final class GrpcListener implements AutoCloseable {
      * The request size limit. It is well above the largest batch, so that an oversized batch gets a precise error
      * instead of breaking the stream.
      */
-    private static final int MAX_REQUEST_BYTES = RecordBatch.MAX_BYTES + (4 << 20);
+    static final int MAX_REQUEST_BYTES = RecordBatch.MAX_BYTES + (4 << 20);
 
     /** The header size limit. SDK clients send only a few hundred bytes of headers. */
     private static final int MAX_METADATA_BYTES = 8 * 1024;
 
-    private static final int MAX_CONNECTIONS = 2_000;
-    private static final int MAX_CONNECTIONS_PER_IP = 1_000;
     private static final int MAX_CALLS_PER_CONNECTION = 1024;
     /**
      * The maximum number of calls that a connection may cancel within {@link #RESET_WINDOW_SECONDS}. Some cancellations
@@ -43,12 +43,7 @@ public final class GrpcListener implements AutoCloseable {
     private static final int MAX_RESETS = 1_000;
 
     private static final int RESET_WINDOW_SECONDS = 10;
-    /**
-     * A connection without any call is closed after this time. An open produce stream counts as a call, and clients
-     * reconnect on demand.
-     */
-    private static final Duration MAX_IDLE = Duration.ofMinutes(5);
-
+    private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(30);
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MIN_CLIENT_KEEP_ALIVE = Duration.ofSeconds(5);
@@ -57,13 +52,11 @@ public final class GrpcListener implements AutoCloseable {
     private final Server server;
     private final NodeAddress listen;
     private final EventLoopGroup network;
-    private final CallLimits limits;
 
-    private GrpcListener(Server server, NodeAddress listen, EventLoopGroup network, CallLimits limits) {
+    private GrpcListener(Server server, NodeAddress listen, EventLoopGroup network) {
         this.server = server;
         this.listen = listen;
         this.network = network;
-        this.limits = limits;
     }
 
     /**
@@ -71,27 +64,33 @@ public final class GrpcListener implements AutoCloseable {
      *
      * @param services serve clients; each of their requests passes the {@link Api}
      * @param executor runs the handlers
+     * @param maxIdle a connection without any call is closed after this time; an open produce stream is a call
      * @throws IOException if the address cannot be bound
      */
-    public static GrpcListener start(NodeAddress listen, String clusterId, ClientServices services, Executor executor)
+    public static GrpcListener start(
+            NodeAddress listen,
+            String clusterId,
+            ClientServices services,
+            Executor executor,
+            NodeBudgets budgets,
+            Duration maxIdle)
             throws IOException {
         CallerErrorLogFilter.install();
         GrpcEndpoints endpoints = services.bind();
         List<ServerServiceDefinition> all = endpoints.services().stream()
                 .map(service -> MessageGuard.around(service, services.api()))
                 .toList();
-        var limits = new CallLimits();
+        var limits = new CallLimits(budgets, all, CALL_TIMEOUT);
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-network", true), NioIoHandler.newFactory());
         try {
-            Server server = builder(listen, executor, network)
-                    .addStreamTracerFactory(limits)
+            Server server = limits.install(builder(listen, executor, network))
+                    .maxConnectionIdle(maxIdle.toMillis(), TimeUnit.MILLISECONDS)
                     .intercept(new ClusterIdInterceptor(clusterId))
                     .addServices(all)
                     .build();
-            return new GrpcListener(server.start(), listen, network, limits);
+            return new GrpcListener(server.start(), listen, network);
         } catch (IOException | RuntimeException e) {
-            limits.close();
             network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
             throw e;
         }
@@ -99,8 +98,8 @@ public final class GrpcListener implements AutoCloseable {
 
     private static NettyServerBuilder builder(NodeAddress listen, Executor executor, EventLoopGroup network) {
         return NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
-                .channelFactory(() -> new BoundedAcceptor(
-                        MAX_CONNECTIONS, MAX_CONNECTIONS_PER_IP, "let the threads of a program share one client"))
+                // Records are compressed already, and a compressed request could expand a thousandfold.
+                .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false))
                 .bossEventLoopGroup(network)
                 .workerEventLoopGroup(network)
                 .executor(executor)
@@ -108,7 +107,6 @@ public final class GrpcListener implements AutoCloseable {
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                 .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
-                .maxConnectionIdle(MAX_IDLE.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveTime(MIN_CLIENT_KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
@@ -132,7 +130,6 @@ public final class GrpcListener implements AutoCloseable {
             server.shutdownNow();
             Thread.currentThread().interrupt();
         } finally {
-            limits.close();
             network.shutdownGracefully(0, SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         }
     }

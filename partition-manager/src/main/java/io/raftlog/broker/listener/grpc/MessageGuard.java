@@ -11,16 +11,26 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.raftlog.broker.api.Api;
+import io.raftlog.protocol.v1.BrokerGrpc;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Reports an unreadable message as the caller's error: {@code INVALID_ARGUMENT}, or {@code RESOURCE_EXHAUSTED} if it is
- * too large after decompression. gRPC itself would return {@code UNKNOWN} and log a stack trace each time, so any
+ * too large for its method. gRPC itself would return {@code UNKNOWN} and log a stack trace each time, so any
  * caller could fill the disk.
  */
 final class MessageGuard {
+    /** The size limit of a request without records. A fetch of 5,000 partitions has a tenth of this size. */
+    private static final int MAX_CONTROL_BYTES = 2 << 20;
+
+    private static final Set<String> WITH_RECORDS = Set.of(
+            BrokerGrpc.getProduceMethod().getFullMethodName(),
+            BrokerGrpc.getAppendCopiesMethod().getFullMethodName());
+
     private MessageGuard() {}
 
     /** A placeholder for a message that could not be parsed. */
@@ -54,13 +64,14 @@ final class MessageGuard {
         @Override
         public Object parse(InputStream stream) {
             try {
+                if (stream.available() > MAX_CONTROL_BYTES && !WITH_RECORDS.contains(method.getFullMethodName())) {
+                    return new Unreadable(Status.RESOURCE_EXHAUSTED.withDescription("a request of " + stream.available()
+                            + " bytes; " + method.getFullMethodName() + " takes at most " + MAX_CONTROL_BYTES));
+                }
                 return method.parseRequest(stream);
             } catch (StatusRuntimeException e) {
-                if (e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED) {
-                    return new Unreadable(e.getStatus());
-                }
                 return unreadable(e.getCause() == null ? e : e.getCause());
-            } catch (RuntimeException e) {
+            } catch (IOException | RuntimeException e) {
                 return unreadable(e);
             }
         }

@@ -71,9 +71,12 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
             request.getBatchesList().forEach(batch -> bytes += weight(batch));
             inFlight += count;
         }
+        CompletableFuture<Void> answered = CallBudget.current().retainRequestUntil(new CompletableFuture<>());
         api.call(endpoint, caller, request)
                 .exceptionally(failure -> Collections.nCopies(count, CompletableFuture.failedFuture(failure)))
                 .thenAccept(results -> {
+                    CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+                            .whenComplete((done, failure) -> answered.complete(null));
                     for (int i = 0; i < count; i++) {
                         int weight = weight(request.getBatches(i));
                         long correlationId = request.getCorrelationId() + i;

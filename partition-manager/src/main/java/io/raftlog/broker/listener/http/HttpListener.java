@@ -1,20 +1,23 @@
 package io.raftlog.broker.listener.http;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftlog.broker.listener.network.BoundedAcceptor;
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,46 +25,63 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves short documents to {@code GET} requests. Callers are not authenticated, and cannot change anything.
  *
- * <p>It has its own threads, so that a busy or stuck node can still report its state.
+ * <p>It has its own threads, so that a busy or stuck node can still report its state. One serves all connections. Each
+ * page is rendered by at most one more, and concurrent callers share the result. So neither slow callers nor a flood of
+ * requests for another page can delay a health check.
  *
  * <p>Thread-safe.
  */
 public final class HttpListener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HttpListener.class);
-    private static final int THREADS = 8;
-    private static final int BACKLOG = 64;
 
-    // The JDK's server reads its limits only from system properties, when the first server is created. Values that the
-    // user has set take precedence.
-    static {
-        limit("jdk.httpserver.maxConnections", 200);
-        limit("sun.net.httpserver.maxIdleConnections", 50);
-        limit("sun.net.httpserver.maxReqHeaders", 100);
-        limit("sun.net.httpserver.maxReqHeaderSize", 16 * 1024);
-        // The next two limits are in seconds.
-        limit("sun.net.httpserver.maxReqTime", 5);
-        limit("sun.net.httpserver.maxRspTime", 30);
+    private final Map<String, Page> pages = new ConcurrentHashMap<>();
+    private final ExecutorService renderers = Executors.newCachedThreadPool(DaemonThreads.numbered("raftlog-pages"));
+    private final EventLoopGroup network = new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("raftlog-http", true), NioIoHandler.newFactory());
+    private final NodeAddress listen;
+    private final Channel server;
+
+    /** Confined to the event loop. */
+    private final class Page {
+        private final String path;
+        private final Supplier<CompletableFuture<HttpPage>> source;
+        private CompletableFuture<HttpPage> latest = CompletableFuture.completedFuture(HttpPage.text(500, ""));
+
+        Page(String path, Supplier<CompletableFuture<HttpPage>> source) {
+            this.path = path;
+            this.source = source;
+        }
+
+        CompletableFuture<HttpPage> render() {
+            if (latest.isDone()) {
+                latest = CompletableFuture.supplyAsync(source, renderers)
+                        .thenCompose(page -> page)
+                        .exceptionally(failure -> {
+                            LOG.error("cannot serve {}", path, failure);
+                            return HttpPage.text(500, "failed: see the node's log");
+                        })
+                        // A page that never completes must not be shared forever.
+                        .completeOnTimeout(
+                                HttpPage.text(503, "timed out"),
+                                HttpConnection.RESPONSE_TIMEOUT.toMillis(),
+                                TimeUnit.MILLISECONDS);
+            }
+            return latest;
+        }
     }
 
-    private final HttpServer server;
-    private final NodeAddress listen;
-    private final ExecutorService executor;
-    private final Map<String, Supplier<CompletableFuture<HttpPage>>> pages = new ConcurrentHashMap<>();
-
-    private HttpListener(HttpServer server, NodeAddress listen) {
-        this.server = server;
+    private HttpListener(NodeAddress listen, NodeBudgets budgets) throws IOException {
         this.listen = listen;
-        this.executor = Executors.newFixedThreadPool(THREADS, DaemonThreads.numbered("raftlog-http"));
+        this.server = BoundedAcceptor.bind(
+                listen,
+                network,
+                budgets.httpConnections(),
+                (connection, slot) -> HttpConnection.addTo(connection, slot, budgets.responses(), this::render));
     }
 
     /** @throws IOException if the address cannot be bound */
-    public static HttpListener start(NodeAddress listen) throws IOException {
-        HttpListener listener = new HttpListener(
-                HttpServer.create(new InetSocketAddress(listen.host(), listen.port()), BACKLOG), listen);
-        listener.server.setExecutor(listener.executor);
-        listener.server.createContext("/", listener::handle);
-        listener.server.start();
-        return listener;
+    public static HttpListener start(NodeAddress listen, NodeBudgets budgets) throws IOException {
+        return new HttpListener(listen, budgets);
     }
 
     /**
@@ -70,72 +90,26 @@ public final class HttpListener implements AutoCloseable {
      * @param page called on a thread of this listener; its future may complete on any thread
      */
     public void serve(String path, Supplier<CompletableFuture<HttpPage>> page) {
-        pages.put(path, page);
+        pages.put(path, new Page(path, page));
+    }
+
+    private CompletableFuture<HttpPage> render(String path) {
+        Page page = pages.get(path);
+        return page != null
+                ? page.render()
+                : CompletableFuture.completedFuture(HttpPage.text(
+                        404, "not found; available paths: " + String.join(" ", new TreeSet<>(pages.keySet()))));
     }
 
     /** The address that this server listens on, with the bound port if port 0 was requested. */
     public NodeAddress address() {
-        return new NodeAddress(listen.host(), server.getAddress().getPort());
+        return new NodeAddress(listen.host(), ((InetSocketAddress) server.localAddress()).getPort());
     }
 
     @Override
     public void close() {
-        server.stop(0);
-        executor.shutdownNow();
-    }
-
-    private void handle(HttpExchange exchange) {
-        String path = exchange.getRequestURI().getPath();
-        respond(exchange)
-                .whenCompleteAsync(
-                        (response, failure) -> {
-                            if (failure != null) {
-                                LOG.error("cannot serve {}", path, failure);
-                            }
-                            send(
-                                    exchange,
-                                    response != null ? response : HttpPage.text(500, "failed: see the node's log"));
-                        },
-                        executor); // Send on the executor, so that a slow caller cannot block the page's thread.
-    }
-
-    private CompletableFuture<HttpPage> respond(HttpExchange exchange) {
-        if (!Set.of("GET", "HEAD").contains(exchange.getRequestMethod())) {
-            exchange.getResponseHeaders().set("Allow", "GET, HEAD");
-            return CompletableFuture.completedFuture(HttpPage.text(405, "only GET and HEAD are supported"));
-        }
-        Supplier<CompletableFuture<HttpPage>> page =
-                pages.get(exchange.getRequestURI().getPath());
-        if (page == null) {
-            return CompletableFuture.completedFuture(HttpPage.text(
-                    404, "not found; available paths: " + String.join(" ", new TreeSet<>(pages.keySet()))));
-        }
-        try {
-            return page.get();
-        } catch (RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
-        }
-    }
-
-    private static void send(HttpExchange exchange, HttpPage response) {
-        byte[] body = response.body().getBytes(StandardCharsets.UTF_8);
-        boolean hasBody = !exchange.getRequestMethod().equals("HEAD");
-        exchange.getResponseHeaders().set("Content-Type", response.contentType());
-        try (exchange) {
-            exchange.sendResponseHeaders(response.status(), hasBody ? body.length : -1);
-            if (hasBody) {
-                try (OutputStream out = exchange.getResponseBody()) {
-                    out.write(body);
-                }
-            }
-        } catch (IOException e) {
-            LOG.debug("{} disconnected before the response", exchange.getRemoteAddress(), e);
-        }
-    }
-
-    private static void limit(String property, int value) {
-        if (System.getProperty(property) == null) {
-            System.setProperty(property, Integer.toString(value));
-        }
+        server.close().syncUninterruptibly();
+        network.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly();
+        renderers.shutdownNow();
     }
 }

@@ -1,9 +1,13 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.listener.kafka.RequestFrames.Frame;
+import io.raftlog.budget.MemoryPool;
+import io.raftlog.budget.MemoryPool.Lease;
+import io.raftlog.budget.SlotPool.Slot;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -24,6 +28,7 @@ import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +50,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** The time limit for receiving one request. Without it, an incomplete request would hold its memory forever. */
     private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
 
+    /** The heap of a buffer or a file region that waits for the socket, in addition to its bytes. */
+    private static final int PART_OVERHEAD_BYTES = 256;
+
     private record Received(KafkaRequest request, Frame frame) {
         int bytes() {
             return frame.bytes().capacity();
@@ -56,6 +64,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private final KafkaApis apis;
     private final ClientErrorLog errorLog;
     private final RequestFrames frames;
+    private final Slot slot;
+    private final MemoryPool responses;
     private final Duration maxIdle;
     /**
      * Requests that are read but not started. Produce requests that start together can share an entry of the Raft log.
@@ -74,11 +84,25 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** Responses that are not completely written to the socket. */
     private int unflushedResponses;
 
+    /** The memory of the unflushed responses. Records that are sent from their file take none. */
+    private long unflushedBytes;
+
+    /** Counts {@link #unflushedBytes} while the socket does not take them. */
+    private @Nullable Lease unread;
+
     private long lastActivityNanos;
     /** The time spent so far on reading the current incomplete request. */
     private Duration readTime = Duration.ZERO;
 
-    KafkaConnection(KafkaApis apis, ClientErrorLog errorLog, RequestFrames frames, Duration maxIdle) {
+    KafkaConnection(
+            KafkaApis apis,
+            ClientErrorLog errorLog,
+            RequestFrames frames,
+            Slot slot,
+            MemoryPool responses,
+            Duration maxIdle) {
+        this.slot = slot;
+        this.responses = responses;
         this.apis = apis;
         this.errorLog = errorLog;
         this.frames = frames;
@@ -154,6 +178,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         pipelining |= !queued.isEmpty() || !inFlight.isEmpty();
         queued.add(next);
         pendingBytes += next.bytes();
+        slot.markActive(true);
         return true;
     }
 
@@ -167,14 +192,44 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** Sends the responses that are ready, and starts the requests that may start. */
     private void advance(ChannelHandlerContext context) {
         boolean sent = writeResponses(context);
-        while (context.channel().isActive() && startRequests(context)) {
+        while (context.channel().isActive() && context.channel().isWritable() && startRequests(context)) {
             sent |= writeResponses(context);
+        }
+        if (!context.channel().isWritable()) {
+            inFlight.stream()
+                    .filter(next -> next.reply().isDone())
+                    .forEach(next -> next.received().frame().memory().unpin());
         }
         if (sent) {
             context.flush();
+            if (unflushedBytes > 0) {
+                countUnread(context);
+            }
         }
         updateAutoRead(context);
         expireFences(context);
+    }
+
+    private void countUnread(ChannelHandlerContext context) {
+        if (unread == null) {
+            unread = responses.lease(
+                    slot.address(), () -> context.pipeline().fireUserEventTriggered(RequestFrames.EVICTED));
+        }
+        unread.resize(unflushedBytes);
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event == RequestFrames.EVICTED) {
+            // The eviction may come from a call of this connection's own, which must complete first.
+            context.executor()
+                    .execute(() -> closeFor(
+                            context,
+                            "has stalled while others need its memory:",
+                            "see max.in.flight.bytes and fetch.memory.bytes"));
+        } else {
+            context.fireUserEventTriggered(event);
+        }
     }
 
     private void expireFences(ChannelHandlerContext context) {
@@ -211,6 +266,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             CompletableFuture<Reply> reply = replies.get(i);
             inFlight.add(new InFlight(started.get(i), reply));
             if (!reply.isDone()) {
+                if (started.get(i).request().key() == ApiKeys.PRODUCE) {
+                    started.get(i).frame().memory().pin();
+                }
                 reply.whenCompleteAsync((done, failure) -> advance(context), context.executor());
             }
         }
@@ -252,6 +310,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                 && context.channel().isWritable()) {
             InFlight next = inFlight.remove();
             pendingBytes -= next.received().bytes();
+            slot.markActive(pendingBytes > 0);
             sent |= send(
                     context, next.received().request().context(), finish(next).join());
         }
@@ -295,11 +354,22 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             context.close();
             return false;
         }
+        long bytes = 0;
+        for (Object part : response) {
+            bytes += PART_OVERHEAD_BYTES + (part instanceof ByteBuf buffer ? buffer.capacity() : 0);
+        }
+        long responseBytes = bytes;
+        unflushedBytes += responseBytes;
         unflushedResponses++;
         int last = response.size() - 1;
         response.subList(0, last).forEach(context::write);
         context.write(response.get(last)).addListener(written -> {
             unflushedResponses--;
+            unflushedBytes -= responseBytes;
+            if (unread != null && unread.bytes() > unflushedBytes) {
+                unread.progress(responseBytes);
+                unread.resize(unflushedBytes);
+            }
             lastActivityNanos = nanoTime(context);
             reply.done().run();
         });

@@ -1,19 +1,17 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftlog.broker.api.TopicCreation;
-import io.raftlog.broker.config.NodeConfig.KafkaConnections;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 
@@ -23,10 +21,6 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread-safe.
  */
 public final class KafkaListener implements AutoCloseable {
-    private static final int BACKLOG = 1_024;
-    /** The heap budgeted for each connection: several times the heap that an idle connection takes. */
-    private static final long HEAP_PER_CONNECTION = 16 << 10;
-
     private final Channel server;
     private final NodeAddress listen;
     private final EventLoopGroup network;
@@ -41,46 +35,23 @@ public final class KafkaListener implements AutoCloseable {
      * Starts the listener.
      *
      * @param clock the cluster time
-     * @param maxOpenFiles this process's limit on open files
      * @throws IOException if the address cannot be bound
      */
-    public static KafkaListener start(NodeAddress listen, InstantSource clock, long maxOpenFiles, KafkaBackend backend)
-            throws IOException {
+    public static KafkaListener start(
+            NodeAddress listen, InstantSource clock, NodeBudgets budgets, KafkaBackend backend) throws IOException {
         KafkaApis apis = apis(backend, clock);
-        KafkaConnections limits = backend.config().kafka().orElseThrow().connections();
-        int maxConnections = limits.max() > 0
-                ? limits.max()
-                : defaultMaxConnections(maxOpenFiles, Runtime.getRuntime().maxMemory());
+        int maxRequestBytes = backend.config().kafka().orElseThrow().maxRequestBytes();
+        Duration maxIdle = backend.config().limits().maxIdle();
         ClientErrorLog faults = new ClientErrorLog();
-        RequestMemory memory = new RequestMemory(backend.config().limits().inFlightBytes());
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-kafka", true), NioIoHandler.newFactory());
-        try {
-            Channel server = new ServerBootstrap()
-                    .group(network)
-                    .channelFactory(() -> new BoundedAcceptor(
-                            maxConnections,
-                            limits.maxPerIp(),
-                            "raise max.connections or max.connections.per.ip, or the limit of open files"))
-                    .option(ChannelOption.SO_BACKLOG, BACKLOG)
-                    .childOption(ChannelOption.TCP_NODELAY, true)
-                    .childHandler(new ChannelInitializer<>() {
-                        @Override
-                        protected void initChannel(Channel connection) {
-                            RequestFrames frames = new RequestFrames(memory, limits.maxRequestBytes());
-                            connection
-                                    .pipeline()
-                                    .addLast(frames, new KafkaConnection(apis, faults, frames, limits.maxIdle()));
-                        }
-                    })
-                    .bind(new InetSocketAddress(listen.host(), listen.port()))
-                    .syncUninterruptibly()
-                    .channel();
-            return new KafkaListener(server, listen, network);
-        } catch (Throwable e) { // Netty throws the IOException without declaring it.
-            network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
-            throw e instanceof IOException io ? io : new IOException("cannot serve Kafka clients", e);
-        }
+        Channel server = BoundedAcceptor.bind(listen, network, budgets.kafkaConnections(), (connection, slot) -> {
+            RequestFrames frames = new RequestFrames(budgets.requests(), slot, maxRequestBytes);
+            connection
+                    .pipeline()
+                    .addLast(frames, new KafkaConnection(apis, faults, frames, slot, budgets.responses(), maxIdle));
+        });
+        return new KafkaListener(server, listen, network);
     }
 
     static KafkaApis apis(KafkaBackend backend, InstantSource clock) {
@@ -106,11 +77,6 @@ public final class KafkaListener implements AutoCloseable {
         new QuorumRequests(backend, clock).serveIn(apis);
         AbsentFeatures.serveIn(apis);
         return apis;
-    }
-
-    /** Leaves half of the file descriptors for replicas and the other listeners. */
-    static int defaultMaxConnections(long maxOpenFiles, long maxHeapBytes) {
-        return (int) Math.min(Integer.MAX_VALUE, Math.min(maxOpenFiles / 2, maxHeapBytes / HEAP_PER_CONNECTION));
     }
 
     /** The address that this server listens on, with the bound port if port 0 was requested. */

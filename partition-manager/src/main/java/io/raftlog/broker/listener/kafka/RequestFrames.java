@@ -1,19 +1,27 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.TooLongFrameException;
+import io.raftlog.broker.listener.network.LimitedReads;
+import io.raftlog.budget.MemoryPool;
+import io.raftlog.budget.MemoryPool.Lease;
+import io.raftlog.budget.NodeBudgets;
+import io.raftlog.budget.SlotPool.Slot;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Splits the bytes of a connection into requests, each with a four-byte length prefix.
  *
  * <p>Each request gets its own array, which is never reused: the Raft layer keeps an acknowledged batch for followers
  * that lag. The array grows with the received bytes, so a length prefix alone costs no memory. If no memory is left,
- * the connection is not read until some is released.
+ * the connection is not read until some is released. One small control request at a time is admitted in any case.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -24,15 +32,25 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
      */
     private static final int GROWTH_FACTOR = 16;
 
+    /** Above this size the array only doubles, so that a stalled request holds at most twice what it has sent. */
+    private static final int MAX_FAST_GROWTH_BYTES = 2 << 20;
+
+    /** The heap of a small parsed request, in addition to its bytes. */
+    private static final int OVERHEAD_BYTES = 512;
+
+    /** The user event that tells a connection that one of its leases was evicted. */
+    static final Object EVICTED = new Object();
+
     /** The first two bytes of a TLS handshake: the record type and the major version. */
     private static final int TLS_HELLO = 0x1603;
 
     private static final byte[] EMPTY = {};
 
     /** A complete request. Its receiver must release the memory. */
-    record Frame(ByteBuffer bytes, RequestMemory.Share memory) {}
+    record Frame(ByteBuffer bytes, Lease memory) {}
 
-    private final RequestMemory memory;
+    private final MemoryPool memory;
+    private final Slot slot;
     private final int maxBytes;
     /** The bytes that were read from the socket and not yet copied into a request. */
     private ByteBuf input = Unpooled.EMPTY_BUFFER;
@@ -41,17 +59,32 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     private int length;
     private byte[] frame = EMPTY;
     private int filled;
-    private RequestMemory.Share share;
+    private @Nullable Lease lease;
+
+    /** The latest control request that was admitted without regard to the capacity. */
+    private @Nullable Lease exempt;
+
     private boolean waiting;
 
     /**
      * @param maxBytes the size limit of one request; a longer request closes the connection, as in Kafka
      *     ({@code socket.request.max.bytes})
      */
-    RequestFrames(RequestMemory memory, int maxBytes) {
+    RequestFrames(MemoryPool memory, Slot slot, int maxBytes) {
         this.memory = memory;
         this.maxBytes = maxBytes;
-        this.share = memory.share();
+        this.slot = slot;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        context.channel().config().setRecvByteBufAllocator(new LimitedReads(this::maxReadBytes));
+    }
+
+    /** Bytes that are read but cannot be granted stay in {@link #input}, where no budget counts them. */
+    private int maxReadBytes() {
+        long granted = lease == null ? 0 : Math.max(0, Math.min(length, lease.bytes()) - filled);
+        return memory.isScarce() ? (int) granted + NodeBudgets.CONTROL_REQUEST_BYTES : Integer.MAX_VALUE;
     }
 
     /** Whether a request has begun to arrive and is not complete. */
@@ -64,7 +97,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         return waiting;
     }
 
-    /** See {@link RequestMemory#isScarce}. */
+    /** See {@link MemoryPool#isScarce}. */
     boolean isMemoryScarce() {
         return memory.isScarce();
     }
@@ -86,9 +119,10 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
                 readFrame(context);
             }
         }
-        if (!input.isReadable()) {
-            releaseInput();
-        }
+        // A copy of the rest takes less than the socket's direct buffer.
+        ByteBuf rest = input.isReadable() ? Unpooled.wrappedBuffer(ByteBufUtil.getBytes(input)) : Unpooled.EMPTY_BUFFER;
+        releaseInput();
+        input = rest;
     }
 
     private void releaseInput() {
@@ -106,9 +140,27 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         }
     }
 
+    private Lease lease(ChannelHandlerContext context) {
+        if (lease == null) {
+            lease = memory.lease(slot.owner(), () -> context.fireUserEventTriggered(EVICTED));
+        }
+        return lease;
+    }
+
     private void grow(ChannelHandlerContext context) {
-        int size = (int) Math.min(length, (long) GROWTH_FACTOR * Math.max(filled, input.readableBytes()));
-        if (share.acquire(size - filled, () -> context.executor().execute(() -> resume(context, size)))) {
+        long received = Math.max(filled, input.readableBytes());
+        int size = (int)
+                Math.min(length, Math.max(2 * received, Math.min(MAX_FAST_GROWTH_BYTES, GROWTH_FACTOR * received)));
+        int total = length + OVERHEAD_BYTES;
+        if (isExempt()) {
+            exempt = lease(context);
+            exempt.resize(total);
+            frame = new byte[length];
+        } else if (lease(context)
+                .reserve(
+                        size == length ? total : size,
+                        total,
+                        () -> context.executor().execute(() -> resume(context, size)))) {
             frame = Arrays.copyOf(frame, size);
         } else {
             waiting = true;
@@ -116,8 +168,17 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** A produce request is never exempt, because it keeps its memory after its connection is closed. */
+    private boolean isExempt() {
+        return length <= NodeBudgets.CONTROL_REQUEST_BYTES
+                && (exempt == null || exempt.bytes() == 0)
+                && filled == 0
+                && input.readableBytes() >= Short.BYTES
+                && input.getShort(input.readerIndex()) != ApiKeys.PRODUCE.id;
+    }
+
     private void resume(ChannelHandlerContext context, int size) {
-        if (context.isRemoved()) {
+        if (context.isRemoved() || !context.channel().isActive()) {
             return;
         }
         waiting = false;
@@ -134,13 +195,14 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         int bytes = Math.min(input.readableBytes(), frame.length - filled);
         input.readBytes(frame, filled, bytes);
         filled += bytes;
+        lease(context).progress(bytes);
         if (filled == length) {
-            Frame complete = new Frame(ByteBuffer.wrap(frame), share);
+            Frame complete = new Frame(ByteBuffer.wrap(frame), lease(context));
             frame = EMPTY;
             filled = 0;
             length = 0;
             lengthBytesRead = 0;
-            share = memory.share();
+            lease = null;
             context.fireChannelRead(complete);
         }
     }
@@ -148,6 +210,8 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
         releaseInput();
-        share.release();
+        if (lease != null) {
+            lease.release();
+        }
     }
 }

@@ -1,88 +1,111 @@
 package io.raftlog.broker.listener.network;
 
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MaxMessagesRecvByteBufAllocator;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
-import java.net.InetAddress;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
+import io.raftlog.budget.SlotPool;
+import io.raftlog.budget.SlotPool.Slot;
+import io.raftlog.model.NodeAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.BiConsumer;
 
 /**
- * Limits the number of open connections, in total and per client address, so that clients cannot exhaust the file
- * descriptors that logs and peer connections need. Excess connections are closed immediately, before any memory is
- * allocated for them.
+ * Gives each connection that a Netty listener accepts a slot of a {@link SlotPool}, and closes the evicted ones.
  *
- * <p>Thread-safe.
+ * <p>Confined to the event loop of the server channel.
  */
-public final class BoundedAcceptor extends NioServerSocketChannel {
-    private static final Logger LOG = LoggerFactory.getLogger(BoundedAcceptor.class);
-    private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
+    private static final int BACKLOG = 1_024;
 
-    private final int maxConnections;
-    private final int maxPerIp;
-    private final String hint;
-    private final Map<InetAddress, Integer> open = new HashMap<>();
-    private int totalOpen;
-    private long refused;
-    private long warnedAtNanos = System.nanoTime() - WARNING_INTERVAL_NANOS;
+    /** Accepting pauses while more evicted connections than this still hold their file descriptors. */
+    private static final int MAX_CLOSING = 4;
 
-    /** @param hint how to avoid refused connections, for the log */
-    public BoundedAcceptor(int maxConnections, int maxPerIp, String hint) {
-        this.hint = hint;
-        this.maxConnections = maxConnections;
-        this.maxPerIp = maxPerIp;
+    private static final int ACCEPTS_PER_TURN = 4;
+
+    private final SlotPool slots;
+    private final BiConsumer<Channel, Slot> setUp;
+
+    private BoundedAcceptor(SlotPool slots, BiConsumer<Channel, Slot> setUp) {
+        this.slots = slots;
+        this.setUp = setUp;
+    }
+
+    /** @param setUp adds the handlers of an admitted connection, before it is registered with its event loop */
+    public static ServerChannel newChannel(SlotPool slots, BiConsumer<Channel, Slot> setUp) {
+        var server = new NioServerSocketChannel();
+        server.config()
+                .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
+                .maxMessagesPerRead(ACCEPTS_PER_TURN);
+        server.pipeline().addLast(new BoundedAcceptor(slots, setUp));
+        return server;
+    }
+
+    /**
+     * Binds a {@link #newChannel}.
+     *
+     * @throws IOException if the address cannot be bound; {@code network} is then shut down
+     */
+    public static Channel bind(
+            NodeAddress listen, EventLoopGroup network, SlotPool slots, BiConsumer<Channel, Slot> setUp)
+            throws IOException {
+        try {
+            return new ServerBootstrap()
+                    .group(network)
+                    .channelFactory(() -> newChannel(slots, setUp))
+                    .option(ChannelOption.SO_BACKLOG, BACKLOG)
+                    .childOption(ChannelOption.TCP_NODELAY, true)
+                    .childHandler(new ChannelInitializer<>() {
+                        @Override
+                        protected void initChannel(Channel connection) {}
+                    })
+                    .bind(new InetSocketAddress(listen.host(), listen.port()))
+                    .syncUninterruptibly()
+                    .channel();
+        } catch (Throwable e) { // Netty throws the IOException without declaring it.
+            network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            throw e instanceof IOException io ? io : new IOException("cannot listen on " + listen, e);
+        }
+    }
+
+    /** Closes a connection from any thread. It bypasses the handlers, because HTTP/2 would wait for open calls. */
+    public static void abort(Channel connection) {
+        if (connection.isOpen()) {
+            connection.eventLoop().execute(() -> connection.unsafe().close(connection.newPromise()));
+        }
     }
 
     @Override
-    protected int doReadMessages(List<Object> accepted) throws Exception {
-        int before = accepted.size();
-        int result = super.doReadMessages(accepted);
-        for (int i = accepted.size() - 1; i >= before; i--) {
-            if (accepted.get(i) instanceof NioSocketChannel connection && !admit(connection)) {
-                accepted.remove(i);
-                connection.unsafe().closeForcibly();
-            }
+    public void channelRead(ChannelHandlerContext context, Object accepted) {
+        Channel connection = (Channel) accepted;
+        // The address is null if the client has closed the connection already.
+        Optional<Slot> slot = connection.remoteAddress() instanceof InetSocketAddress remote
+                ? slots.admit(remote.getAddress(), () -> abort(connection))
+                : Optional.empty();
+        if (slot.isEmpty()) {
+            connection.unsafe().closeForcibly();
+            return;
         }
-        return result;
+        setUp.accept(connection, slot.get());
+        context.fireChannelRead(connection);
+        connection.closeFuture().addListener(closed -> slot.get().release());
     }
 
-    private synchronized boolean admit(NioSocketChannel connection) {
-        if (connection.remoteAddress() == null) {
-            // The client has closed the connection already.
-            return false;
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        if (slots.closing() > MAX_CLOSING) {
+            context.channel().config().setAutoRead(false);
+            context.executor().schedule(() -> context.channel().config().setAutoRead(true), 1, TimeUnit.MILLISECONDS);
         }
-        InetAddress address = connection.remoteAddress().getAddress();
-        int fromAddress = open.getOrDefault(address, 0);
-        if (totalOpen >= maxConnections || fromAddress >= maxPerIp) {
-            warn(address, fromAddress);
-            return false;
-        }
-        open.put(address, fromAddress + 1);
-        totalOpen++;
-        connection.closeFuture().addListener(closed -> release(address));
-        return true;
-    }
-
-    private synchronized void release(InetAddress address) {
-        totalOpen--;
-        open.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);
-    }
-
-    private void warn(InetAddress address, int fromAddress) {
-        refused++;
-        if (System.nanoTime() - warnedAtNanos >= WARNING_INTERVAL_NANOS) {
-            warnedAtNanos = System.nanoTime();
-            LOG.warn(
-                    "a connection from {} is refused: {} are open, {} of them from that address; {} were refused so"
-                            + " far ({})",
-                    address.getHostAddress(),
-                    totalOpen,
-                    fromAddress,
-                    refused,
-                    hint);
-        }
+        context.fireChannelReadComplete();
     }
 }

@@ -1,20 +1,36 @@
 package io.raftlog.broker.listener.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.raftlog.broker.AnyMethod;
+import io.raftlog.budget.MemoryPool.Lease;
+import io.raftlog.budget.NodeBudgets;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -25,11 +41,14 @@ class CallLimitsTest {
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
     private static final Duration LONG_TIMEOUT = Duration.ofHours(1);
     private static final String UNARY = "test.Service/Ask";
-    private static final String FETCH = "raftlog.v1.Broker/Fetch";
     private static final String ECHO = "test.Service/Echo";
     private static final int RESPONSE_BYTES = 100_000;
 
-    private @Nullable CallLimits limits;
+    /** Has 4 MB for requests and 1 MB for responses. */
+    private final NodeBudgets budgets = NodeBudgets.of(
+            64 << 20, Integer.MAX_VALUE, new NodeBudgets.Settings(4_000_000, 1_000_000, 0, Integer.MAX_VALUE));
+
+    private final EventLoopGroup network = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private @Nullable Server server;
 
     @AfterEach
@@ -37,25 +56,23 @@ class CallLimitsTest {
         if (server != null) {
             server.shutdownNow().awaitTermination();
         }
-        if (limits != null) {
-            limits.close();
-        }
+        network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
 
     @Test
     void aCallWhoseResponseIsNotReadIsCancelled() throws Exception {
-        CallLimits tracked = serve(new CallLimits(SHORT_TIMEOUT, 1 << 30, 1 << 30));
+        serve(SHORT_TIMEOUT);
         try (RawHttp2 caller = connect(0)) {
             caller.call(1, UNARY, number(RESPONSE_BYTES));
 
             assertThat(caller.next(RawHttp2.RST_STREAM).stream()).isEqualTo(1);
-            await().atMost(DEADLINE).until(() -> tracked.buffered() == 0);
+            awaitNothingHeld();
         }
     }
 
     @Test
     void anIncompleteRequestTimesOut() throws Exception {
-        CallLimits tracked = serve(new CallLimits(SHORT_TIMEOUT, 1 << 30, 1 << 30));
+        serve(SHORT_TIMEOUT);
         try (RawHttp2 caller = connect(1 << 20)) {
             caller.begin(1, UNARY);
             caller.send(
@@ -65,79 +82,141 @@ class CallLimitsTest {
                     ByteBuffer.allocate(20).putInt(1, 1 << 20).array());
 
             assertThat(caller.next(RawHttp2.RST_STREAM).stream()).isEqualTo(1);
-            await().atMost(DEADLINE).until(() -> tracked.buffered() == 0);
+            awaitNothingHeld();
         }
     }
 
     @Test
-    void callsAboveTheLimitOfAConnectionAreCancelled() throws Exception {
-        CallLimits tracked = serve(new CallLimits(LONG_TIMEOUT, 1_000_000, 1 << 30));
-        try (RawHttp2 caller = connect(0);
-                RawHttp2 other = connect(1 << 20)) {
+    void unreadResponsesCloseTheirConnectionWhileAnotherIsServed() throws Exception {
+        serve(LONG_TIMEOUT);
+        try (RawHttp2 stalled = connect(0)) {
             for (int call = 0; call < 30; call++) {
-                caller.call(1 + 2 * call, UNARY, number(RESPONSE_BYTES));
-            }
-            for (int broken = 0; broken < 20; broken++) {
-                assertThat(caller.next(RawHttp2.RST_STREAM)).isNotNull();
+                stalled.call(1 + 2 * call, UNARY, number(RESPONSE_BYTES));
             }
 
-            await().atMost(DEADLINE).until(() -> tracked.buffered() <= 1_000_000 && tracked.buffered() > 800_000);
-            other.call(1, UNARY, number(RESPONSE_BYTES));
-            assertThat(other.next(RawHttp2.DATA).stream()).isEqualTo(1);
+            assertServed(4);
+            assertThatThrownBy(() -> stalled.next(RawHttp2.DATA))
+                    .isInstanceOfAny(EOFException.class, SocketException.class);
         }
-        await().atMost(DEADLINE).until(() -> tracked.buffered() == 0);
+        awaitNothingHeld();
     }
 
     @Test
-    void aboveTheTotalLimitOnlyLargeConnectionsLoseCalls() throws Exception {
-        CallLimits tracked = serve(new CallLimits(LONG_TIMEOUT, 1 << 30, 3_000_000));
-        try (RawHttp2 small = connect(0);
-                RawHttp2 large = connect(0)) {
-            small.call(1, UNARY, number(RESPONSE_BYTES));
-            for (int call = 0; call < 60; call++) {
-                large.call(1 + 2 * call, UNARY, number(RESPONSE_BYTES));
+    void partialRequestsPauseTheirConnectionsAndGiveWayToOthers() throws Exception {
+        serve(LONG_TIMEOUT);
+        List<RawHttp2> stalled = new ArrayList<>();
+        byte[] part = ByteBuffer.allocate(16_000).putInt(1, 1_500_000).array();
+        for (int i = 0; i < 10; i++) {
+            stalled.add(connect(1 << 20));
+            for (int call = 0; call < 3; call++) {
+                stalled.get(i).begin(1 + 2 * call, ECHO);
+                stalled.get(i).send(RawHttp2.DATA, 0, 1 + 2 * call, part);
             }
-            assertThat(large.next(RawHttp2.RST_STREAM)).isNotNull();
-
-            small.call(3, UNARY, number(RESPONSE_BYTES));
-            small.send(RawHttp2.PING, 0, 0, new byte[8]);
-            // The ping's acknowledgement follows all frames of the earlier calls.
-            for (RawHttp2.Frame frame = small.next(); frame.type() != RawHttp2.PING; frame = small.next()) {
-                assertThat(frame.type()).isNotEqualTo(RawHttp2.RST_STREAM);
-            }
-            assertThat(tracked.buffered()).isGreaterThan(2_000_000);
         }
-        await().atMost(DEADLINE).until(() -> tracked.buffered() == 0);
+        await().atMost(DEADLINE).until(() -> budgets.requests().usedBytes() >= 30L * part.length);
+        Lease rest = budgets.requests().lease(this);
+        rest.resize(2_000_000);
+        for (RawHttp2 connection : stalled) {
+            connection.begin(7, ECHO);
+            connection.send(RawHttp2.DATA, 0, 7, part);
+        }
+        await().atMost(DEADLINE).until(() -> budgets.requests().usage().waiting() > 0);
+        rest.release();
+
+        assertServed(1_200_000);
+
+        for (RawHttp2 connection : stalled) {
+            connection.close();
+        }
+        awaitNothingHeld();
     }
 
     @Test
-    void partialRequestsCountAsBuffered() throws Exception {
-        CallLimits tracked = serve(new CallLimits(LONG_TIMEOUT, 50_000, 1 << 30));
+    void aConnectionIsNotReadWhileItWaitsForMemory() throws Exception {
+        serve(LONG_TIMEOUT);
+        List<Lease> held =
+                List.of(budgets.requests().lease(this), budgets.requests().lease(this));
+        held.forEach(lease -> lease.reserve(3_500_000, 3_500_000, () -> {}));
         try (RawHttp2 caller = connect(1 << 20)) {
-            byte[] part = ByteBuffer.allocate(16_000).putInt(1, 1 << 20).array();
-            for (int call = 0; call < 4; call++) {
-                caller.begin(1 + 2 * call, ECHO);
-                caller.send(RawHttp2.DATA, 0, 1 + 2 * call, part);
-            }
+            caller.begin(1, ECHO);
+            caller.send(
+                    RawHttp2.DATA,
+                    0,
+                    1,
+                    ByteBuffer.allocate(16).putInt(1, 1 << 20).array());
+            await().atMost(DEADLINE).until(() -> budgets.requests().usage().waiting() == 1);
+            caller.begin(3, ECHO);
 
-            assertThat(caller.next(RawHttp2.RST_STREAM)).isNotNull();
+            // The server has one event loop, which would have read the second call before it serves a later one.
+            assertServed(4);
+            await().atMost(DEADLINE).until(() -> budgets.grpcCalls().usage().open() == 1);
+            held.forEach(Lease::release);
+            await().atMost(DEADLINE).until(() -> budgets.grpcCalls().usage().open() == 2);
         }
-        await().atMost(DEADLINE).until(() -> tracked.buffered() == 0);
+        awaitNothingHeld();
     }
 
     @Test
-    void fetchResponsesAreNotCounted() throws Exception {
-        serve(new CallLimits(LONG_TIMEOUT, 1_000, 1 << 30));
+    void tinyFramesCountWithTheirOverhead() throws Exception {
+        serve(LONG_TIMEOUT);
         try (RawHttp2 caller = connect(1 << 20)) {
-            caller.call(3, FETCH, number(RESPONSE_BYTES));
+            caller.begin(1, UNARY);
+            caller.send(
+                    RawHttp2.DATA, 0, 1, ByteBuffer.allocate(5).putInt(1, 2_000).array());
+            for (int i = 0; i < 900; i++) {
+                caller.send(RawHttp2.DATA, 0, 1, new byte[1]);
+            }
 
-            assertThat(endOf(3, caller).type()).isEqualTo(RawHttp2.HEADERS);
+            await().atMost(DEADLINE).until(() -> budgets.requests().usedBytes() > 100_000);
         }
+        awaitNothingHeld();
+    }
+
+    @Test
+    void aFloodOfCallsClosesItsConnection() throws Exception {
+        serve(LONG_TIMEOUT);
+        try (RawHttp2 flood = connect(1 << 20)) {
+            for (int call = 0; call < budgets.grpcCalls().limit(); call++) {
+                flood.begin(1 + 2 * call, ECHO);
+            }
+            await().atMost(DEADLINE)
+                    .until(() -> budgets.grpcCalls().usage().open()
+                            == budgets.grpcCalls().limit());
+
+            assertServed(4);
+            assertThatThrownBy(() -> flood.next(RawHttp2.DATA))
+                    .isInstanceOfAny(EOFException.class, SocketException.class);
+        }
+        awaitNothingHeld();
+    }
+
+    private void assertServed(int requestBytes) {
+        ManagedChannel channel = NettyChannelBuilder.forAddress(
+                        "127.0.0.1", Objects.requireNonNull(server).getPort())
+                .usePlaintext()
+                .build();
+        try {
+            assertThat(ClientCalls.blockingUnaryCall(
+                            channel,
+                            AnyMethod.of(UNARY, MethodDescriptor.MethodType.UNARY),
+                            CallOptions.DEFAULT.withDeadlineAfter(DEADLINE),
+                            ByteBuffer.allocate(requestBytes).putInt(7).array()))
+                    .hasSize(7);
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private void awaitNothingHeld() {
+        await().atMost(DEADLINE)
+                .until(() -> budgets.requests().usedBytes() == 0
+                        && budgets.responses().usedBytes() == 0
+                        && budgets.grpcCalls().usage().open() == 0);
     }
 
     @Test
     void streamsHaveNoTimeout() throws Exception {
-        serve(new CallLimits(SHORT_TIMEOUT, 1_000, 1 << 30));
+        serve(SHORT_TIMEOUT);
         try (RawHttp2 caller = connect(1 << 20)) {
             caller.begin(1, ECHO);
             // The unary call gets no message and times out. The streaming call began earlier, and must survive.
@@ -158,22 +237,20 @@ class CallLimitsTest {
         return frame;
     }
 
-    private CallLimits serve(CallLimits with) throws IOException {
-        limits = with;
-        server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
-                .addStreamTracerFactory(with)
-                .addService(ServerServiceDefinition.builder("test.Service")
-                        .addMethod(AnyMethod.of(UNARY, MethodDescriptor.MethodType.UNARY), respond())
-                        .addMethod(
-                                AnyMethod.of(ECHO, MethodDescriptor.MethodType.BIDI_STREAMING),
-                                ServerCalls.asyncBidiStreamingCall(CallLimitsTest::echo))
-                        .build())
-                .addService(ServerServiceDefinition.builder("raftlog.v1.Broker")
-                        .addMethod(AnyMethod.of(FETCH, MethodDescriptor.MethodType.UNARY), respond())
-                        .build())
+    private void serve(Duration timeout) throws IOException {
+        ServerServiceDefinition service = ServerServiceDefinition.builder("test.Service")
+                .addMethod(AnyMethod.of(UNARY, MethodDescriptor.MethodType.UNARY), respond())
+                .addMethod(
+                        AnyMethod.of(ECHO, MethodDescriptor.MethodType.BIDI_STREAMING),
+                        ServerCalls.asyncBidiStreamingCall(CallLimitsTest::echo))
+                .build();
+        server = new CallLimits(budgets, List.of(service), timeout)
+                .install(NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)))
+                .bossEventLoopGroup(network)
+                .workerEventLoopGroup(network)
+                .addService(service)
                 .build()
                 .start();
-        return with;
     }
 
     private static ServerCallHandler<byte[], byte[]> respond() {

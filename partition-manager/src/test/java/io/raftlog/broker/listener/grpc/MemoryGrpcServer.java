@@ -45,7 +45,8 @@ final class MemoryGrpcServer implements AutoCloseable {
     MemoryGrpcServer(int maxBytesPerStream, Authorizer authorizer, NodeMeter meter) throws IOException {
         var services =
                 new ClientServices(new Api(authorizer, node.gate, meter), node.handlers(groups), maxBytesPerStream);
-        listener = GrpcListener.start(new NodeAddress("127.0.0.1", 0), "c", services, executor);
+        listener = GrpcListener.start(
+                new NodeAddress("127.0.0.1", 0), "c", services, executor, node.budgets, Duration.ofMinutes(10));
         channel = NettyChannelBuilder.forAddress("127.0.0.1", port())
                 .usePlaintext()
                 .build();

@@ -2,7 +2,9 @@ package io.raftlog.broker.listener.http;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
@@ -16,6 +18,7 @@ import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,11 +28,12 @@ class HttpListenerTest {
     private static final String GOOD = "GET /page HTTP/1.1\r\nHost: n\r\nConnection: close\r\n\r\n";
 
     private final HttpClient client = HttpClient.newHttpClient();
+    private final NodeBudgets budgets = NodeBudgets.of(384 << 20, Integer.MAX_VALUE, NodeBudgets.Settings.DEFAULT);
     private HttpListener listener;
 
     @BeforeEach
     void start() throws IOException {
-        listener = HttpListener.start(new NodeAddress("127.0.0.1", 0));
+        listener = HttpListener.start(new NodeAddress("127.0.0.1", 0), budgets);
         listener.serve("/page", () -> CompletableFuture.completedFuture(HttpPage.text(200, "hello")));
     }
 
@@ -106,16 +110,36 @@ class HttpListenerTest {
     }
 
     @Test
-    void connectionsAreLimited() throws Exception {
+    void aPageThatBlocksTakesOneThreadAndDelaysNoOther() throws Exception {
+        var renders = new AtomicInteger();
+        var blocked = new CompletableFuture<HttpPage>();
+        listener.serve("/blocks", () -> {
+            renders.incrementAndGet();
+            return CompletableFuture.completedFuture(blocked.join());
+        });
+        for (int i = 0; i < 20; i++) {
+            client.sendAsync(request("GET", "/blocks"), HttpResponse.BodyHandlers.ofString());
+        }
+        await().until(() -> budgets.httpConnections().usage().open() == 20 && renders.get() > 0);
+
+        assertThat(send(GOOD)).startsWith("HTTP/1.1 200");
+        assertThat(renders).hasValue(1);
+        blocked.complete(HttpPage.text(200, "late"));
+    }
+
+    @Test
+    void slowCallersAreClosedToAdmitOthers() throws Exception {
         List<Socket> open = new ArrayList<>();
         try {
             for (int i = 0; i < 300; i++) {
                 open.add(new Socket("127.0.0.1", listener.address().port()));
+                open.get(i).getOutputStream().write('G');
             }
-            Socket last = open.get(open.size() - 1);
-            last.setSoTimeout(TIMEOUT_MS);
 
-            assertThat(read(last)).isEmpty();
+            assertThat(send(GOOD)).startsWith("HTTP/1.1 200");
+            assertThat(budgets.httpConnections().usage().evicted()).isPositive();
+            open.get(0).setSoTimeout(TIMEOUT_MS);
+            assertThat(read(open.get(0))).isEmpty();
         } finally {
             for (Socket socket : open) {
                 socket.close();

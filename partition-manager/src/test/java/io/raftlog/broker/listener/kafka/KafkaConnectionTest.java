@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Authorizer;
@@ -14,14 +16,18 @@ import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.budget.MemoryPool;
+import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.metadata.RegisteredTopic;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -63,7 +69,9 @@ class KafkaConnectionTest {
 
     private final ServingGate gate = new ServingGate();
     private final KafkaApis apis = new KafkaApis(new Api(Authorizer.ALLOW_ALL, gate, NodeMeter.NONE), () -> 1);
-    private final RequestMemory memory = new RequestMemory(1 << 20);
+    private final Queue<Runnable> checks = new ArrayDeque<>();
+    private final MemoryPool memory = new MemoryPool(1 << 20, 1 << 20, checks::add);
+    private final MemoryPool responses = new MemoryPool(1 << 20, 1 << 20, checks::add);
 
     @AutoClose
     private final Liveness liveness = MemoryBackend.livenessOf(OTHER);
@@ -98,28 +106,96 @@ class KafkaConnectionTest {
 
     @Test
     void aReadTimeoutClosesTheConnectionAndReleasesItsMemory() {
-        apis.serve(
-                ApiKeys.METADATA, (context, request) -> CompletableFuture.completedFuture(new MetadataResponseData()));
-        RequestMemory small = new RequestMemory(1);
-        EmbeddedChannel stalled = connect(small);
-        EmbeddedChannel other = connect(small);
-        stalled.writeInbound(Unpooled.buffer().writeInt(1_000).writeByte(0));
+        EmbeddedChannel stalled = connect(memory);
 
-        other.writeInbound(metadata());
-        boolean waited = other.outboundMessages().isEmpty() && !other.config().isAutoRead();
+        stalled.writeInbound(Unpooled.buffer().writeInt(1_000).writeByte(0));
         stalled.advanceTimeBy(59, TimeUnit.SECONDS);
         stalled.runScheduledPendingTasks();
         boolean tooEarly = !stalled.isOpen();
         stalled.advanceTimeBy(20, TimeUnit.SECONDS);
         stalled.runScheduledPendingTasks();
-        other.runPendingTasks();
 
-        assertThat(waited).isTrue();
         assertThat(tooEarly).isFalse();
         assertThat(stalled.isOpen()).isFalse();
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
+    void withoutMemoryAControlRequestIsServedAndAProducerWaitsForAnEviction() throws NodeStartException {
+        Producing producing = producing();
+        apis.serve(
+                ApiKeys.METADATA, (context, request) -> CompletableFuture.completedFuture(new MetadataResponseData()));
+        MemoryPool small = new MemoryPool(1, 1 << 20, checks::add);
+        EmbeddedChannel stalled = connect(small);
+        EmbeddedChannel other = connect(small);
+        EmbeddedChannel producer = connect(small);
+
+        stalled.writeInbound(Unpooled.buffer().writeInt(1_000).writeByte(0));
+        other.writeInbound(metadata());
+        producer.writeInbound(producing.request());
+
         assertThat(other.outboundMessages()).hasSize(1);
-        assertThat(other.config().isAutoRead()).isTrue();
+        assertThat(errors(producer)).isEmpty();
+        assertThat(producer.config().isAutoRead()).isFalse();
+        runChecks();
+        stalled.runPendingTasks();
+        assertThat(stalled.isOpen()).isFalse();
+        assertThat(errors(producer)).containsExactly(Errors.NONE);
+        assertThat(producer.config().isAutoRead()).isTrue();
         assertThat(small.usedBytes()).isZero();
+    }
+
+    @Test
+    void aProducerThatWaitsForItsQuorumIsNotEvicted() throws NodeStartException {
+        Producing producing = producing();
+        producing.partition.holdBack = true;
+        MemoryPool small = new MemoryPool(1, 1 << 20, checks::add);
+        EmbeddedChannel first = connect(small);
+
+        first.writeInbound(producing.request());
+        connect(small).writeInbound(producing.request());
+        runChecks();
+        producing.partition.release();
+
+        assertThat(errors(first)).containsExactly(Errors.NONE);
+        assertThat(small.usage().evicted()).isZero();
+    }
+
+    @Test
+    void unreadResponsesAreCountedAndTheOldestAreEvicted() {
+        var large = new MetadataResponseData();
+        for (int i = 0; i < 1_000; i++) {
+            large.topics().add(new MetadataResponseData.MetadataResponseTopic().setName(i + "x".repeat(200)));
+        }
+        apis.serve(ApiKeys.METADATA, (context, request) -> CompletableFuture.completedFuture(large));
+        List<EmbeddedChannel> clients = new ArrayList<>();
+
+        for (int i = 0; i < 20; i++) {
+            EmbeddedChannel client = connect(memory);
+            client.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
+                @Override
+                public void flush(ChannelHandlerContext context) {}
+            });
+            clients.add(client);
+            client.writeInbound(metadata(), metadata(), metadata());
+            clients.forEach(EmbeddedChannel::runPendingTasks);
+            assertThat(responses.usedBytes()).isBetween(1L, 2L << 20);
+        }
+
+        assertThat(clients)
+                .extracting(EmbeddedChannel::isOpen)
+                .isSorted()
+                .startsWith(false)
+                .endsWith(true);
+        clients.forEach(EmbeddedChannel::close);
+        assertThat(responses.usedBytes()).isZero();
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    private void runChecks() {
+        for (int i = 0; i < 10 && !checks.isEmpty(); i++) {
+            checks.remove().run();
+        }
     }
 
     @Test
@@ -183,7 +259,7 @@ class KafkaConnectionTest {
     void producersOfABusyPartitionAreNotReadAndNoneIsRefused() throws NodeStartException {
         Producing producing = producing();
         producing.partition.holdBack = true;
-        RequestMemory shared = new RequestMemory(64 << 20);
+        MemoryPool shared = new MemoryPool(64 << 20);
         List<EmbeddedChannel> clients =
                 Stream.generate(() -> connect(shared)).limit(20).toList();
 
@@ -316,12 +392,6 @@ class KafkaConnectionTest {
         assertThat(errors(client)).containsExactly(Errors.NOT_LEADER_OR_FOLLOWER, Errors.NONE);
     }
 
-    @Test
-    void theDefaultLimitOfConnectionsFollowsOpenFilesAndHeap() {
-        assertThat(KafkaListener.defaultMaxConnections(20_000, 384 << 20)).isEqualTo(10_000);
-        assertThat(KafkaListener.defaultMaxConnections(1 << 20, 384 << 20)).isEqualTo(24_576);
-    }
-
     /** A topic with two partitions, together with its first partition. */
     private record Producing(RegisteredTopic topic, MemoryPartition partition) {
         ByteBuf request() {
@@ -392,10 +462,12 @@ class KafkaConnectionTest {
         assertThat(released).hasValue(1);
     }
 
-    private EmbeddedChannel connect(RequestMemory shared) {
-        RequestFrames frames = new RequestFrames(shared, 1 << 20);
+    private EmbeddedChannel connect(MemoryPool shared) {
+        Slot slot = RequestFramesTest.slot();
+        RequestFrames frames = new RequestFrames(shared, slot, 1 << 20);
         return new EmbeddedChannel(
-                frames, new KafkaConnection(apis, new ClientErrorLog(), frames, Duration.ofMinutes(10))) {
+                frames,
+                new KafkaConnection(apis, new ClientErrorLog(), frames, slot, responses, Duration.ofMinutes(10))) {
             @Override
             protected SocketAddress remoteAddress0() {
                 return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);

@@ -37,7 +37,7 @@ class ManyPartitionsTest {
                 KafkaListener listener = KafkaListener.start(
                         new NodeAddress("127.0.0.1", 0),
                         InstantSource.system(),
-                        10_000,
+                        node.budgets,
                         MemoryBackend.of(
                                 node,
                                 liveness,

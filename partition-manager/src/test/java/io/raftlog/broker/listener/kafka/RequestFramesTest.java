@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.raftlog.broker.listener.kafka.RequestFrames.Frame;
+import io.raftlog.budget.MemoryPool;
+import io.raftlog.budget.NodeBudgets;
+import io.raftlog.budget.SlotPool;
+import io.raftlog.budget.SlotPool.Slot;
+import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,6 +22,15 @@ import org.junit.jupiter.api.Test;
 class RequestFramesTest {
     private static final int MAX_BYTES = 32 << 20;
 
+    /** What a connection may hold beyond the capacity: one control request, with its overhead. */
+    private static final long EXEMPT_BYTES = NodeBudgets.CONTROL_REQUEST_BYTES + 512;
+
+    static Slot slot() {
+        return new SlotPool("connections", 1, 1, () -> 0)
+                .admit(InetAddress.getLoopbackAddress(), () -> {})
+                .orElseThrow();
+    }
+
     /** Many clients send requests that exceed the total capacity, and responses are slow. */
     @Test
     void requestsArriveIntactAndAtMostOneExceedsTheCapacity() {
@@ -24,7 +38,7 @@ class RequestFramesTest {
         int largest = 50_000;
         for (int seed = 0; seed < 50; seed++) {
             Random random = new Random(seed);
-            RequestMemory memory = new RequestMemory(capacity);
+            MemoryPool memory = new MemoryPool(capacity, capacity, check -> {});
             List<Client> clients = IntStream.range(0, 8)
                     .mapToObj(i -> new Client(memory, random, largest))
                     .toList();
@@ -32,7 +46,7 @@ class RequestFramesTest {
             for (int step = 0; clients.stream().anyMatch(client -> !client.isDone()); step++) {
                 assertThat(step).as("steps with seed " + seed).isLessThan(200_000);
                 clients.get(random.nextInt(clients.size())).step(random, handled);
-                assertThat(memory.usedBytes()).isLessThanOrEqualTo(capacity + largest);
+                assertThat(memory.usedBytes()).isLessThanOrEqualTo(capacity + largest + clients.size() * EXEMPT_BYTES);
                 if (random.nextInt(4) == 0 && !handled.isEmpty()) {
                     handled.remove().memory().release();
                 }
@@ -49,8 +63,8 @@ class RequestFramesTest {
         private int sent;
         private int received;
 
-        Client(RequestMemory memory, Random random, int largest) {
-            channel = new EmbeddedChannel(new RequestFrames(memory, MAX_BYTES));
+        Client(MemoryPool memory, Random random, int largest) {
+            channel = new EmbeddedChannel(new RequestFrames(memory, slot(), MAX_BYTES));
             var all = Unpooled.buffer();
             for (int i = 0; i < 5; i++) {
                 byte[] request = new byte[1 + random.nextInt(largest)];
@@ -84,10 +98,10 @@ class RequestFramesTest {
 
     @Test
     void aLengthPrefixCostsLittleMemoryAndNoneAfterADisconnect() {
-        RequestMemory memory = new RequestMemory(1 << 20);
+        MemoryPool memory = new MemoryPool(1 << 20);
         List<EmbeddedChannel> hostile = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
-            EmbeddedChannel client = new EmbeddedChannel(new RequestFrames(memory, MAX_BYTES));
+            EmbeddedChannel client = new EmbeddedChannel(new RequestFrames(memory, slot(), MAX_BYTES));
             client.writeInbound(Unpooled.buffer().writeInt(MAX_BYTES).writeLong(i));
             hostile.add(client);
         }

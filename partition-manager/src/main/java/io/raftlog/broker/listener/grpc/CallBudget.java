@@ -1,0 +1,213 @@
+package io.raftlog.broker.listener.grpc;
+
+import io.grpc.Context;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.raftlog.budget.MemoryPool.Lease;
+import io.raftlog.budget.NodeBudgets;
+import io.raftlog.budget.SlotPool.Slot;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The slot and the memory of one gRPC call. Each request message has a lease from its first byte until the call ends,
+ * unless its handler takes the lease over. The responses share one lease while the caller does not read them.
+ *
+ * <p>Confined to the connection's event loop, except for the tracer's methods and those for handlers.
+ */
+final class CallBudget extends ServerStreamTracer {
+    /** What a call needs from its connection. */
+    interface Connection {
+        Lease newRequest();
+
+        /** Counts the received bytes of a message, and pauses the connection if they do not fit. */
+        void reserve(Lease lease, long received, long total);
+
+        void markActive();
+    }
+
+    private static final Context.Key<CallBudget> CURRENT = Context.key("raftlog-call");
+
+    /** A message begins with a compression flag and a four-byte length. */
+    private static final int PREFIX_BYTES = 5;
+
+    /** The heap of a small message, in addition to its bytes. */
+    private static final int OVERHEAD_BYTES = 512;
+
+    /** The heap of a frame that gRPC keeps. It matters only for small frames. */
+    private static final int FRAME_OVERHEAD_BYTES = 160;
+
+    private static final int SMALL_FRAME_BYTES = 1 << 10;
+
+    /** gRPC merges small frames when it has this many. */
+    private static final int MAX_SMALL_FRAMES = 1_000;
+
+    /** A lease grows in steps of this size, so that most frames need no lock. */
+    private static final int STEP_BYTES = 256 << 10;
+
+    private final Connection connection;
+    private final Slot slot;
+    private final Lease response;
+    private final boolean streaming;
+
+    /** The leases of the messages that no handler has taken over, oldest first. */
+    private final Queue<Lease> requests = new ConcurrentLinkedQueue<>();
+
+    private final AtomicLong responseBytes = new AtomicLong();
+    private volatile Context.@Nullable CancellableContext context;
+    private @Nullable Future<?> timeout;
+    private boolean hasMessage;
+
+    // The message that is being received.
+    private @Nullable Lease receiving;
+    private int prefixBytes;
+    private long length;
+    private long filled;
+    private int smallFrames;
+
+    CallBudget(Connection connection, Slot slot, Lease response, boolean streaming) {
+        this.connection = connection;
+        this.slot = slot;
+        this.response = response;
+        this.streaming = streaming;
+    }
+
+    /** The call whose handler runs on this thread. */
+    static CallBudget current() {
+        return Objects.requireNonNull(CURRENT.get());
+    }
+
+    /** The lease for records that a handler reads into the response. */
+    Lease response() {
+        return response;
+    }
+
+    /** Keeps the message that is being handled counted until {@code done} completes, even if the call ends first. */
+    <T> CompletableFuture<T> retainRequestUntil(CompletableFuture<T> done) {
+        Lease request = requests.poll();
+        if (request != null) {
+            request.pin();
+            done.whenComplete((result, failure) -> request.release());
+        }
+        return done;
+    }
+
+    /** Counts the payload of a DATA frame, which may contain parts of several messages. */
+    void received(byte[] frame) {
+        smallFrames += frame.length < SMALL_FRAME_BYTES && smallFrames < MAX_SMALL_FRAMES ? 1 : 0;
+        int at = 0;
+        while (at < frame.length) {
+            for (; prefixBytes < PREFIX_BYTES && at < frame.length; prefixBytes++, at++) {
+                length = prefixBytes == 0 ? 0 : length << Byte.SIZE | Byte.toUnsignedInt(frame[at]);
+            }
+            if (prefixBytes == PREFIX_BYTES) {
+                int bytes = (int) Math.min(frame.length - at, length - filled);
+                at += bytes;
+                receivedBody(bytes);
+            }
+        }
+    }
+
+    private void receivedBody(int bytes) {
+        if (receiving == null) {
+            receiving = connection.newRequest();
+            requests.add(receiving);
+        }
+        filled += bytes;
+        receiving.progress(bytes);
+        // gRPC refuses a longer message when it reads the prefix. Until then flow control limits what arrives.
+        long body = Math.min(length, GrpcListener.MAX_REQUEST_BYTES);
+        long overhead = Math.max(OVERHEAD_BYTES, (long) smallFrames * FRAME_OVERHEAD_BYTES);
+        if (!streaming && !hasMessage && body <= NodeBudgets.CONTROL_REQUEST_BYTES && overhead == OVERHEAD_BYTES) {
+            receiving.resize(body + overhead);
+        } else if (filled + overhead > receiving.bytes()) {
+            connection.reserve(
+                    receiving, Math.min(body, filled + Math.min(filled, STEP_BYTES)) + overhead, body + overhead);
+        }
+        if (filled == length) {
+            receiving = null;
+            prefixBytes = 0;
+            filled = 0;
+            smallFrames = 0;
+            hasMessage = true;
+            slot.markActive(true);
+            connection.markActive();
+        }
+    }
+
+    /** Whether a complete request has arrived. */
+    boolean hasMessage() {
+        return hasMessage;
+    }
+
+    @Override
+    public void outboundWireSize(long bytes) {
+        responseBytes.addAndGet(bytes + FRAME_OVERHEAD_BYTES);
+    }
+
+    /** Whether gRPC may still hold response bytes of this call. */
+    boolean hasResponse() {
+        return responseBytes.get() > 0;
+    }
+
+    /** Counts responses that wait for the caller, which has taken {@code sentBytes} since the last flush. */
+    void blocked(long sentBytes) {
+        response.progress(sentBytes);
+        response.resize(Math.max(response.bytes(), responseBytes.get()));
+    }
+
+    /** Nothing waits for the caller now. The response of a unary call may still be on its way to the event loop. */
+    void flushed() {
+        if (streaming) {
+            responseBytes.set(0);
+            response.resize(0);
+        }
+    }
+
+    @Override
+    public Context filterContext(Context parent) {
+        Context.CancellableContext cancellable = parent.withValue(CURRENT, this).withCancellation();
+        context = cancellable;
+        return cancellable;
+    }
+
+    /** @param task calls {@link #timeOut}; cancelled when the call ends */
+    void expireWith(Future<?> task) {
+        timeout = task;
+    }
+
+    /** Cancels the call as if its deadline had passed. gRPC then resets the stream, even if data waits to be sent. */
+    void timeOut() {
+        cancel(new TimeoutException("the call has reached its time limit"));
+    }
+
+    @Override
+    public void streamClosed(Status status) {
+        cancel(null);
+    }
+
+    private void cancel(@Nullable Throwable cause) {
+        Context.CancellableContext cancellable = context;
+        if (cancellable != null) {
+            cancellable.cancel(cause);
+        }
+    }
+
+    /** Called when the HTTP/2 stream has closed. */
+    void release() {
+        if (timeout != null) {
+            timeout.cancel(false);
+        }
+        for (Lease request = requests.poll(); request != null; request = requests.poll()) {
+            request.release();
+        }
+        response.release();
+        slot.release();
+    }
+}

@@ -1,0 +1,170 @@
+package io.raftlog.broker.listener.http;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMessage;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.util.ReferenceCountUtil;
+import io.raftlog.broker.listener.network.BoundedAcceptor;
+import io.raftlog.budget.MemoryPool;
+import io.raftlog.budget.MemoryPool.Lease;
+import io.raftlog.budget.SlotPool.Slot;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers one request and closes the connection, so a connection never holds more than one response.
+ *
+ * <p>Confined to the connection's event loop.
+ */
+final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
+    private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
+
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+    static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
+    private static final int MAX_HEADERS = 100;
+
+    private final Slot slot;
+    private final MemoryPool responses;
+    private final Function<String, CompletableFuture<HttpPage>> pages;
+    private Future<?> timeout = CompletableFuture.completedFuture(null);
+    private boolean hasRequest;
+
+    private HttpConnection(Slot slot, MemoryPool responses, Function<String, CompletableFuture<HttpPage>> pages) {
+        this.slot = slot;
+        this.responses = responses;
+        this.pages = pages;
+    }
+
+    /** @param pages renders the page of a path; its future never fails */
+    static void addTo(
+            Channel channel, Slot slot, MemoryPool responses, Function<String, CompletableFuture<HttpPage>> pages) {
+        channel.pipeline()
+                .addLast(new Decoder(), new HttpResponseEncoder(), new HttpConnection(slot, responses, pages));
+    }
+
+    /** Netty limits the size of the headers to 8 KiB, but not their number, and each takes a hundred bytes of heap. */
+    private static final class Decoder extends HttpRequestDecoder {
+        Decoder() {
+            super(new HttpDecoderConfig());
+        }
+
+        @Override
+        protected HttpMessage createMessage(String[] line) {
+            var headers = new DefaultHttpHeaders() {
+                @Override
+                public HttpHeaders add(CharSequence name, Object value) {
+                    if (size() >= MAX_HEADERS) {
+                        throw new TooLongHttpHeaderException("more than " + MAX_HEADERS + " headers");
+                    }
+                    return super.add(name, value);
+                }
+            };
+            return new DefaultHttpRequest(HttpVersion.valueOf(line[2]), HttpMethod.valueOf(line[0]), line[1], headers);
+        }
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+        closeAfter(context, REQUEST_TIMEOUT);
+    }
+
+    private void closeAfter(ChannelHandlerContext context, Duration delay) {
+        timeout.cancel(false);
+        timeout = context.executor().schedule(() -> context.close(), delay.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, HttpObject message) {
+        if (hasRequest
+                || !(message instanceof HttpRequest request)
+                || !context.channel().isActive()) {
+            return;
+        }
+        hasRequest = true;
+        slot.markActive(true);
+        closeAfter(context, RESPONSE_TIMEOUT);
+        // Further input is discarded. If it stayed unread, the close would reset the connection and lose the response.
+        context.pipeline().addFirst(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext first, Object input) {
+                ReferenceCountUtil.release(input);
+            }
+        });
+        boolean hasBody = !request.method().equals(HttpMethod.HEAD);
+        // The callback refers to the connection only until it closes, however long the page takes.
+        var response = new CompletableFuture<HttpPage>();
+        pageFor(request).thenAccept(response::complete);
+        response.thenAcceptAsync(page -> send(context, page, hasBody), context.executor());
+        context.channel().closeFuture().addListener(closed -> response.cancel(false));
+    }
+
+    private CompletableFuture<HttpPage> pageFor(HttpRequest request) {
+        if (request.decoderResult().isFailure()) {
+            return CompletableFuture.completedFuture(HttpPage.text(400, "the request is malformed or too large"));
+        }
+        if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
+            return CompletableFuture.completedFuture(HttpPage.text(405, "only GET and HEAD are supported"));
+        }
+        try {
+            return pages.apply(String.valueOf(URI.create(request.uri()).getPath()));
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.completedFuture(HttpPage.text(400, "the path is malformed"));
+        }
+    }
+
+    private void send(ChannelHandlerContext context, HttpPage page, boolean hasBody) {
+        byte[] body = page.body().getBytes(StandardCharsets.UTF_8);
+        var response = new DefaultFullHttpResponse(
+                HttpVersion.HTTP_1_1,
+                HttpResponseStatus.valueOf(page.status()),
+                hasBody ? Unpooled.wrappedBuffer(body) : Unpooled.EMPTY_BUFFER);
+        response.headers()
+                .set(HttpHeaderNames.CONTENT_TYPE, page.contentType())
+                .setInt(HttpHeaderNames.CONTENT_LENGTH, body.length)
+                .set(HttpHeaderNames.ALLOW, "GET, HEAD")
+                .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+        var written = context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
+        if (!written.isDone()) {
+            Lease unread = responses.lease(slot.address(), () -> BoundedAcceptor.abort(context.channel()));
+            unread.resize(body.length);
+            written.addListener(done -> unread.release());
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        timeout.cancel(false);
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        LOG.debug("closing the connection of {}", context.channel().remoteAddress(), cause);
+        context.close();
+    }
+}

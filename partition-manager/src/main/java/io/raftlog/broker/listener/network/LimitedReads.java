@@ -1,0 +1,31 @@
+package io.raftlog.broker.listener.network;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import java.util.function.IntSupplier;
+
+/** Netty's default receive buffers, with an upper limit that the connection sets before each socket read. */
+public final class LimitedReads extends AdaptiveRecvByteBufAllocator {
+    /** Netty's default for sockets. */
+    private static final int READS_PER_TURN = 16;
+
+    private final IntSupplier maxBytes;
+
+    /** @param maxBytes called on the connection's event loop */
+    public LimitedReads(IntSupplier maxBytes) {
+        this.maxBytes = maxBytes;
+        maxMessagesPerRead(READS_PER_TURN);
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // The method's signature still has the deprecated type.
+    public Handle newHandle() {
+        return new DelegatingHandle(super.newHandle()) {
+            @Override
+            public ByteBuf allocate(ByteBufAllocator allocator) {
+                return allocator.ioBuffer(Math.min(guess(), maxBytes.getAsInt()));
+            }
+        };
+    }
+}

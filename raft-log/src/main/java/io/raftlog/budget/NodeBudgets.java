@@ -1,0 +1,130 @@
+package io.raftlog.budget;
+
+import java.util.Map;
+
+/**
+ * All budgets of a node, and the one place that sizes them. The Raft port has budgets of its own, so that clients cannot
+ * starve the replication that their requests wait for. docs/design/budgets.md explains the numbers.
+ *
+ * <p>Thread-safe.
+ *
+ * @param requests the requests of Kafka and gRPC clients, from their first byte until they are answered
+ * @param responses the responses that Kafka, gRPC and HTTP clients have not read yet
+ * @param peerFrames the frames on the Raft port, from their first byte until they are answered
+ */
+public record NodeBudgets(
+        MemoryPool requests,
+        MemoryPool responses,
+        MemoryPool peerFrames,
+        SlotPool kafkaConnections,
+        SlotPool grpcConnections,
+        SlotPool grpcCalls,
+        SlotPool peerConnections,
+        SlotPool httpConnections) {
+    /** The largest control request that is admitted even if {@link #requests} is exhausted, in bytes. */
+    public static final int CONTROL_REQUEST_BYTES = 2 << 10;
+
+    /** The largest frame on the Raft port, in bytes. */
+    public static final int MAX_PEER_FRAME_BYTES = 20 << 20;
+
+    // The heap of one slot: its objects and buffers, and what it may hold outside the capacity of the memory pools.
+    private static final long KAFKA_CONNECTION_BYTES = 8 << 10;
+    private static final long GRPC_CONNECTION_BYTES = 32 << 10;
+    private static final long GRPC_CALL_BYTES = 6 << 10;
+    private static final long PEER_CONNECTION_BYTES = 192 << 10;
+    private static final long HTTP_CONNECTION_BYTES = 16 << 10;
+
+    /** Each other node needs three connections, and one for each seed. */
+    private static final int MIN_PEER_CONNECTIONS = 32;
+
+    /** Each connection of the Raft port has a thread. */
+    private static final int MAX_PEER_CONNECTIONS = 1_024;
+
+    private static final int MIN_CONNECTIONS = 8;
+    private static final int MAX_HTTP_CONNECTIONS = 1_024;
+
+    /**
+     * The settings that override the sizes.
+     *
+     * @param requestBytes the capacity of {@code requests}; 0 to derive it from the heap
+     * @param responseBytes the capacity of {@code responses}; 0 to derive it from the heap
+     * @param maxConnections the limit of each of the two client ports; 0 to derive it from the heap. The file
+     *     descriptors limit it in any case
+     */
+    public record Settings(long requestBytes, long responseBytes, int maxConnections, int maxConnectionsPerIp) {
+        public static final Settings DEFAULT = new Settings(0, 0, 0, Integer.MAX_VALUE);
+    }
+
+    /** The default budgets for this process' heap, without regard to file descriptors. */
+    public static NodeBudgets ofHeap() {
+        return of(Runtime.getRuntime().maxMemory(), Integer.MAX_VALUE, Settings.DEFAULT);
+    }
+
+    /**
+     * @param heap the maximum heap size in bytes
+     * @param sockets the file descriptors for the connections of all ports
+     */
+    public static NodeBudgets of(long heap, int sockets, Settings settings) {
+        long peers = Math.max(
+                MIN_PEER_CONNECTIONS, min(heap / 32 / PEER_CONNECTION_BYTES, sockets / 8, MAX_PEER_CONNECTIONS));
+        long http =
+                Math.max(MIN_CONNECTIONS, min(heap / 192 / HTTP_CONNECTION_BYTES, sockets / 16, MAX_HTTP_CONNECTIONS));
+        long clients = sockets - peers - http;
+        long grpc = clientConnections(heap / 16 / GRPC_CONNECTION_BYTES, clients / 4, settings);
+        long kafka = clientConnections(heap / 12 / KAFKA_CONNECTION_BYTES, clients - grpc, settings);
+        return new NodeBudgets(
+                new MemoryPool(settings.requestBytes() > 0 ? settings.requestBytes() : heap / 8),
+                new MemoryPool(settings.responseBytes() > 0 ? settings.responseBytes() : heap / 12),
+                new MemoryPool(heap / 10),
+                slots("connections of Kafka clients", kafka, settings.maxConnectionsPerIp()),
+                slots("connections of the client port", grpc, settings.maxConnectionsPerIp()),
+                slots("calls on the client port", heap / 24 / GRPC_CALL_BYTES, Integer.MAX_VALUE),
+                slots("connections of the Raft port", peers, Integer.MAX_VALUE),
+                slots("connections of the HTTP port", http, Integer.MAX_VALUE));
+    }
+
+    private static long clientConnections(long byHeap, long bySockets, Settings settings) {
+        return Math.min(
+                settings.maxConnections() > 0 ? settings.maxConnections() : byHeap,
+                Math.max(MIN_CONNECTIONS, bySockets));
+    }
+
+    private static long min(long first, long second, long third) {
+        return Math.min(first, Math.min(second, third));
+    }
+
+    private static SlotPool slots(String name, long limit, int limitPerAddress) {
+        return new SlotPool(name, Math.toIntExact(limit), limitPerAddress, System::nanoTime);
+    }
+
+    /**
+     * The heap that callers can occupy if they exhaust all budgets at once, including the overdraft of each pool.
+     *
+     * @param maxRequestBytes the size of the largest request
+     */
+    public long maxHeapBytes(int maxRequestBytes) {
+        return memoryPools().values().stream().mapToLong(MemoryPool::capacity).sum()
+                + maxRequestBytes
+                + MAX_PEER_FRAME_BYTES
+                + kafkaConnections.limit() * KAFKA_CONNECTION_BYTES
+                + grpcConnections.limit() * GRPC_CONNECTION_BYTES
+                + grpcCalls.limit() * GRPC_CALL_BYTES
+                + peerConnections.limit() * PEER_CONNECTION_BYTES
+                + httpConnections.limit() * HTTP_CONNECTION_BYTES;
+    }
+
+    /** The memory pools by their names in the metrics. */
+    public Map<String, MemoryPool> memoryPools() {
+        return Map.of("requests", requests, "responses", responses, "peer_frames", peerFrames);
+    }
+
+    /** The slot pools by their names in the metrics. */
+    public Map<String, SlotPool> slotPools() {
+        return Map.of(
+                "kafka_connections", kafkaConnections,
+                "grpc_connections", grpcConnections,
+                "grpc_calls", grpcCalls,
+                "peer_connections", peerConnections,
+                "http_connections", httpConnections);
+    }
+}

@@ -1,0 +1,214 @@
+package io.raftlog.budget;
+
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the connections of a port, or the calls on them. At the limit, a newcomer is admitted and another slot is
+ * evicted. The victim is chosen by these criteria, in order:
+ *
+ * <ol>
+ *   <li>It has never completed a request, although it had time to.
+ *   <li>Its address has the most slots.
+ *   <li>It has no request in progress.
+ *   <li>It has been inactive for the longest time.
+ * </ol>
+ *
+ * <p>Thread-safe.
+ */
+public final class SlotPool {
+    private static final Logger LOG = LoggerFactory.getLogger(SlotPool.class);
+    private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** The owner of the memory of all connections that have never completed a request. */
+    private static final Object NEVER_USED = new Object();
+
+    /** A snapshot for metrics. The last two components count since the start. */
+    public record Usage(int limit, int open, long evicted, long refused) {}
+
+    /** The number of slots of one address. */
+    private static final class Count {
+        private int slots;
+    }
+
+    private final String name;
+    private final int limit;
+    private final int limitPerAddress;
+    private final LongSupplier nanoTime;
+    private final Set<Slot> slots = new LinkedHashSet<>();
+    private final Map<InetAddress, Count> counts = new HashMap<>();
+    private long admissions;
+    private long evictions;
+    private long refusals;
+    private int closing;
+    private long warnedAtNanos;
+
+    /** @param name what the slots are, in the plural, for the log */
+    public SlotPool(String name, int limit, int limitPerAddress, LongSupplier nanoTime) {
+        this.name = name;
+        this.limit = limit;
+        this.limitPerAddress = limitPerAddress;
+        this.nanoTime = nanoTime;
+        this.warnedAtNanos = nanoTime.getAsLong() - WARNING_INTERVAL_NANOS;
+    }
+
+    /** The place of one connection or call. Thread-safe. */
+    public final class Slot {
+        private final InetAddress address;
+        private final Count ofAddress;
+        private final Runnable onEviction;
+        private final long admission = ++admissions;
+        private volatile long activeAtNanos = nanoTime.getAsLong();
+        private volatile boolean used;
+        private volatile boolean busy;
+        private boolean evicted;
+
+        private Slot(InetAddress address, Count ofAddress, Runnable onEviction) {
+            this.address = address;
+            this.ofAddress = ofAddress;
+            this.onEviction = onEviction;
+        }
+
+        public InetAddress address() {
+            return address;
+        }
+
+        /**
+         * The owner of this connection's leases in a {@link MemoryPool}: its address, once it has completed a request.
+         * A flood of new connections thus gets one share, whatever its addresses are.
+         */
+        public Object owner() {
+            return used ? address : NEVER_USED;
+        }
+
+        /** Records that a complete request has arrived, or has been answered. */
+        public void markActive(boolean hasRequestInProgress) {
+            activeAtNanos = nanoTime.getAsLong();
+            busy = hasRequestInProgress;
+            used = true;
+        }
+
+        /** Idempotent. */
+        public void release() {
+            synchronized (SlotPool.this) {
+                remove();
+                closing -= evicted ? 1 : 0;
+                evicted = false;
+            }
+        }
+
+        private void remove() {
+            if (slots.remove(this) && --ofAddress.slots == 0) {
+                counts.remove(address);
+            }
+        }
+
+        /** The newest eighth of the slots counts as busy until its first request, which may be on its way. */
+        private boolean isIdle() {
+            return used ? !busy : admissions - admission >= limit / 8;
+        }
+
+        private boolean goesBefore(Slot other) {
+            boolean unused = !used && isIdle();
+            if (unused != (!other.used && other.isIdle())) {
+                return unused;
+            }
+            if (ofAddress.slots != other.ofAddress.slots) {
+                return ofAddress.slots > other.ofAddress.slots;
+            }
+            return isIdle() != other.isIdle() ? isIdle() : activeAtNanos - other.activeAtNanos < 0;
+        }
+    }
+
+    /**
+     * Admits a connection or a call, and evicts another if necessary.
+     *
+     * @param onEviction must lead to the slot's release, and must not block; runs on the thread of a later admission
+     * @return empty if the address is at its own limit and all its slots are busy
+     */
+    public Optional<Slot> admit(InetAddress address, Runnable onEviction) {
+        Slot victim = null;
+        Slot admitted = null;
+        boolean warn = false;
+        synchronized (this) {
+            Count known = counts.get(address);
+            boolean addressIsFull = known != null && known.slots >= limitPerAddress;
+            if (addressIsFull || slots.size() >= limit) {
+                victim = victim(addressIsFull ? known : null);
+                warn = isWarningDue();
+            }
+            if (victim != null) {
+                victim.remove();
+                victim.evicted = true;
+                closing++;
+                evictions++;
+            }
+            if (addressIsFull && victim == null) {
+                refusals++;
+            } else {
+                admitted = new Slot(address, counts.computeIfAbsent(address, first -> new Count()), onEviction);
+                admitted.ofAddress.slots++;
+                slots.add(admitted);
+            }
+        }
+        if (victim != null) {
+            victim.onEviction.run();
+        }
+        if (warn) {
+            warn(victim == null ? address : victim.address);
+        }
+        return Optional.ofNullable(admitted);
+    }
+
+    /** @param only restricts the choice to the idle and the unused slots of one address */
+    private @Nullable Slot victim(@Nullable Count only) {
+        Slot victim = null;
+        for (Slot slot : slots) {
+            if ((only == null || (slot.ofAddress == only && !slot.busy))
+                    && (victim == null || slot.goesBefore(victim))) {
+                victim = slot;
+            }
+        }
+        return victim;
+    }
+
+    private boolean isWarningDue() {
+        boolean due = nanoTime.getAsLong() - warnedAtNanos >= WARNING_INTERVAL_NANOS;
+        warnedAtNanos = due ? nanoTime.getAsLong() : warnedAtNanos;
+        return due;
+    }
+
+    private void warn(InetAddress loser) {
+        Usage usage = usage();
+        LOG.warn(
+                "{} are at a limit, so one from {} is closed: {} of {} are open, {} were closed so far. The limit follows"
+                        + " the heap and the limit of open files; see also max.connections and max.connections.per.ip",
+                name,
+                loser.getHostAddress(),
+                usage.open(),
+                limit,
+                usage.evicted() + usage.refused());
+    }
+
+    /** The number of evicted slots that are not released yet, and still hold a file descriptor. */
+    public synchronized int closing() {
+        return closing;
+    }
+
+    public int limit() {
+        return limit;
+    }
+
+    public synchronized Usage usage() {
+        return new Usage(limit, slots.size(), evictions, refusals);
+    }
+}

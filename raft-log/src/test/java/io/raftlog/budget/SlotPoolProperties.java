@@ -1,0 +1,94 @@
+package io.raftlog.budget;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.budget.SlotPool.Slot;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/** Compares a pool with a list that is sorted for each eviction. */
+class SlotPoolProperties {
+    private static final int LIMIT = 16;
+    private static final int PER_ADDRESS = 8;
+
+    private static final class Model {
+        InetAddress address = InetAddress.getLoopbackAddress();
+        Optional<Slot> slot = Optional.empty();
+        long admission;
+        long activeAt;
+        boolean used;
+        boolean busy;
+    }
+
+    @Property(tries = 100, seed = "1")
+    void aNewcomerEvictsTheSlotThatTheRulesName(@ForAll long seed) throws UnknownHostException {
+        var random = new Random(seed);
+        var now = new AtomicLong();
+        var pool = new SlotPool("connections", LIMIT, PER_ADDRESS, now::get);
+        List<Model> open = new ArrayList<>();
+        long admissions = 0;
+
+        for (int step = 0; step < 300; step++) {
+            now.incrementAndGet();
+            int action = open.isEmpty() ? 0 : random.nextInt(10);
+            if (action < 4) {
+                var next = new Model();
+                next.address =
+                        InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) random.nextInt(1 + random.nextInt(6))});
+                Optional<Model> expected = victim(open, next.address, admissions);
+                boolean refused = expected.isEmpty() && count(open, next.address) == PER_ADDRESS;
+                List<Model> before = new ArrayList<>(open);
+
+                next.slot = pool.admit(next.address, () -> {
+                    open.remove(next);
+                    next.slot.orElseThrow().release();
+                });
+
+                before.removeAll(open);
+                assertThat(before).isEqualTo(expected.stream().toList());
+                assertThat(next.slot.isEmpty()).isEqualTo(refused);
+                if (!refused) {
+                    next.admission = ++admissions;
+                    next.activeAt = now.get();
+                    open.add(next);
+                }
+            } else if (action < 9) {
+                Model active = open.get(random.nextInt(open.size()));
+                active.used = true;
+                active.busy = random.nextInt(4) > 0;
+                active.activeAt = now.get();
+                active.slot.orElseThrow().markActive(active.busy);
+            } else {
+                open.remove(random.nextInt(open.size())).slot.orElseThrow().release();
+            }
+            assertThat(pool.usage().open()).isEqualTo(open.size()).isLessThanOrEqualTo(LIMIT);
+            assertThat(pool.closing()).isZero();
+        }
+    }
+
+    private static Optional<Model> victim(List<Model> open, InetAddress newcomer, long admissions) {
+        boolean addressIsFull = count(open, newcomer) == PER_ADDRESS;
+        return open.stream()
+                .filter(slot -> addressIsFull ? slot.address.equals(newcomer) && !slot.busy : open.size() == LIMIT)
+                .min(Comparator.<Model, Boolean>comparing(slot -> slot.used || isNew(slot, admissions))
+                        .thenComparing(slot -> -count(open, slot.address))
+                        .thenComparing(slot -> slot.busy || (!slot.used && isNew(slot, admissions)))
+                        .thenComparing(slot -> slot.activeAt));
+    }
+
+    private static boolean isNew(Model slot, long admissions) {
+        return admissions - slot.admission < LIMIT / 8;
+    }
+
+    private static long count(List<Model> open, InetAddress address) {
+        return open.stream().filter(slot -> slot.address.equals(address)).count();
+    }
+}
