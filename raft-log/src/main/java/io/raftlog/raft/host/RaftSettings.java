@@ -89,6 +89,10 @@ final class RaftSettings {
         RaftServerConfigKeys.setStagingCatchupGap(properties, STAGING_CATCHUP_GAP);
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, seconds(30));
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, seconds(3));
+        // Ratis would close the server after a pause of a minute, which halts a node that was only starved or
+        // suspended. Safety does not depend on time, because reads use no lease.
+        properties.setTimeDuration(
+                RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, TimeDuration.valueOf(10_000, TimeUnit.DAYS));
         // Send appends without delay, because any delay adds directly to the latency of a single record.
         RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, millis(0));
         // Do not chain appends on a follower, or each would wait for the fsync of the previous one.

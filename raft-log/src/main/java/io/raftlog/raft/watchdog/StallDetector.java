@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects stalled Raft groups by comparing their progress between periodic checks. It counts checks rather than elapsed
@@ -36,8 +38,13 @@ final class StallDetector {
      */
     private record LastSeen(long index, int checks, int allowed) {}
 
-    /** A detected stall, which requires halting the process. */
-    record Stall(UUID group, String reason) {}
+    /**
+     * A detected stall, which requires halting the process unless starvation explains it.
+     *
+     * @param persists whether a later progress of the group still shows the stall; null if the group is closed, which
+     *     starvation cannot explain
+     */
+    record Stall(UUID group, String reason, @Nullable Predicate<GroupProgress> persists) {}
 
     /**
      * The minimum number of groups that a busy machine is assumed to serve between two checks. The stall threshold
@@ -71,7 +78,7 @@ final class StallDetector {
                 // Report a closed group only on its second check, because a group that is being removed is gone by
                 // then.
                 if (closedBefore.contains(progress.group())) {
-                    stall = Optional.of(new Stall(progress.group(), "a group was closed unexpectedly"));
+                    stall = Optional.of(new Stall(progress.group(), "a group was closed unexpectedly", null));
                 }
                 continue;
             }
@@ -135,6 +142,9 @@ final class StallDetector {
     private static Stall stall(Task task, long at, long target, int checks) {
         return new Stall(
                 task.group(),
-                task.work().stalled + ": stalled at entry " + at + " of " + target + " for " + checks + " s");
+                task.work().stalled + ": stalled at entry " + at + " of " + target + " for " + checks + " s",
+                later -> task.work() == Work.WRITE
+                        ? mustWrite(later) && later.flushedIndex() == at
+                        : mustApply(later) && later.appliedIndex() == at);
     }
 }

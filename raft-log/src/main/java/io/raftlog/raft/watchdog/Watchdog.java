@@ -2,15 +2,21 @@ package io.raftlog.raft.watchdog;
 
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.raft.FailStop;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
+import java.lang.management.ThreadMXBean;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +26,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A checker thread inspects the groups. A deadlock would hang it, so a supervisor thread monitors the checker.
  *
+ * <p>A thread that is starved of CPU makes no progress either. So before the watchdog halts, it spends CPU time itself.
+ * The scheduler shares the CPU evenly among runnable threads, so a starved thread gets as much meanwhile, and advances.
+ * A thread that waits for a deadlocked lock or a stuck disk does not.
+ *
  * <p>Thread-safe.
  */
 public final class Watchdog implements AutoCloseable {
@@ -28,7 +38,11 @@ public final class Watchdog implements AutoCloseable {
     /** The timeout is long enough that a slow disk does not count as a stall. */
     private static final int STALL_TIMEOUT_SECONDS = 30;
 
+    /** The CPU time that confirms a stall, for each second of the timeout. */
+    private static final Duration CPU_SLICE = Duration.ofMillis(100);
+
     private final int stallTimeoutSeconds;
+    private final Runnable spendCpuSlice;
     private final Function<Runnable, List<GroupProgress>> groups;
     private final FailStop failStop;
     private final StallDetector progress;
@@ -39,8 +53,11 @@ public final class Watchdog implements AutoCloseable {
     /** A progress counter that the checker thread increments after each group and each check. */
     private final AtomicLong completed = new AtomicLong();
 
+    /** The id of the checker thread; 0 before its first check. */
+    private volatile long checkerId;
+
     // These fields are used only by the supervisor thread.
-    private long lastCompleted = -1;
+    private CheckerState lastSeen = new CheckerState(-1, List.of());
     private int secondsWithoutProgress;
 
     /**
@@ -48,11 +65,19 @@ public final class Watchdog implements AutoCloseable {
      *     given callback for each group to signal progress, because checking a thousand busy groups may take long
      */
     public Watchdog(Function<Runnable, List<GroupProgress>> groups, FailStop failStop) {
-        this(groups, failStop, STALL_TIMEOUT_SECONDS);
+        this(groups, failStop, STALL_TIMEOUT_SECONDS, Watchdog::spendCpuSlice);
     }
 
-    /** @param stallTimeoutSeconds seconds without progress until the process is halted */
-    Watchdog(Function<Runnable, List<GroupProgress>> groups, FailStop failStop, int stallTimeoutSeconds) {
+    /**
+     * @param stallTimeoutSeconds seconds without progress until the process is halted
+     * @param spendCpuSlice returns once the calling thread has run for {@link #CPU_SLICE}
+     */
+    Watchdog(
+            Function<Runnable, List<GroupProgress>> groups,
+            FailStop failStop,
+            int stallTimeoutSeconds,
+            Runnable spendCpuSlice) {
+        this.spendCpuSlice = spendCpuSlice;
         this.groups = groups;
         this.failStop = failStop;
         this.stallTimeoutSeconds = stallTimeoutSeconds;
@@ -64,20 +89,76 @@ public final class Watchdog implements AutoCloseable {
         repeat(supervisor, this::supervise);
     }
 
-    private void check() {
-        Optional<StallDetector.Stall> stall = progress.check(groups.apply(completed::incrementAndGet));
-        completed.incrementAndGet();
-        stall.ifPresent(found -> {
+    void check() {
+        checkerId = Thread.currentThread().getId();
+        progress.check(read()).filter(this::isConfirmed).ifPresent(found -> {
             LOG.error("{}; threads:\n{}", found.reason(), threads());
             failStop.halt(found.group(), found.reason(), new IllegalStateException("found by the watchdog"));
         });
     }
 
-    private void supervise() {
+    private List<GroupProgress> read() {
+        List<GroupProgress> all = groups.apply(completed::incrementAndGet);
+        completed.incrementAndGet();
+        return all;
+    }
+
+    private boolean isConfirmed(StallDetector.Stall stall) {
+        Predicate<GroupProgress> persists = stall.persists();
+        return persists == null
+                || persistsWithCpu(() ->
+                        read().stream().anyMatch(group -> group.group().equals(stall.group()) && persists.test(group)));
+    }
+
+    /** Whether a stall lasts while this thread gets CPU time. Returns false as soon as the stall has ended. */
+    private boolean persistsWithCpu(BooleanSupplier stalled) {
+        for (int slice = 0; slice < stallTimeoutSeconds; slice++) {
+            spendCpuSlice.run();
+            if (Thread.currentThread().isInterrupted() || !stalled.getAsBoolean()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Spins until this thread has run for {@link #CPU_SLICE}. Uses elapsed time if the JVM measures no CPU time. */
+    static void spendCpuSlice() {
+        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        LongSupplier nanos = threads.isCurrentThreadCpuTimeSupported() && threads.isThreadCpuTimeEnabled()
+                ? threads::getCurrentThreadCpuTime
+                : System::nanoTime;
+        long start = nanos.getAsLong();
+        while (nanos.getAsLong() - start < CPU_SLICE.toNanos()) {
+            Thread.onSpinWait();
+        }
+    }
+
+    /**
+     * What the supervisor sees of the checker. Any change counts as progress: a lock that changes its owner is
+     * contended, not deadlocked.
+     *
+     * @param lockOwners the ids of the thread that the checker waits for, of the thread that this one waits for, and so
+     *     on
+     */
+    private record CheckerState(long completed, List<Long> lockOwners) {}
+
+    private CheckerState checkerState() {
         long now = completed.get();
-        secondsWithoutProgress = now == lastCompleted ? secondsWithoutProgress + 1 : 0;
-        lastCompleted = now;
-        if (secondsWithoutProgress > stallTimeoutSeconds) {
+        List<Long> owners = new ArrayList<>();
+        for (long id = checkerId; id > 0 && now == lastSeen.completed(); ) {
+            ThreadInfo thread = ManagementFactory.getThreadMXBean().getThreadInfo(id);
+            id = thread == null || owners.contains(thread.getLockOwnerId()) ? -1 : thread.getLockOwnerId();
+            owners.add(id);
+        }
+        return new CheckerState(now, owners);
+    }
+
+    void supervise() {
+        CheckerState now = checkerState();
+        secondsWithoutProgress = now.equals(lastSeen) ? secondsWithoutProgress + 1 : 0;
+        lastSeen = now;
+        if (secondsWithoutProgress > stallTimeoutSeconds
+                && persistsWithCpu(() -> checkerState().equals(now))) {
             LOG.error("the check of the Raft groups hangs; threads:\n{}", threads());
             failStop.halt(
                     "a lock of the Raft server has been held for " + stallTimeoutSeconds + " s",

@@ -73,7 +73,7 @@ class UnexpectedCloseTest {
             assertThat(propose(host, alone)).succeedsWithin(DEADLINE);
             var groups = new GroupProgressReader(host.raftServer(), group -> false);
 
-            try (Watchdog watchdog = new Watchdog(groups::read, this::halt, 1)) {
+            try (Watchdog watchdog = new Watchdog(groups::read, this::halt, 1, Watchdog::spendCpuSlice)) {
                 synchronized (host.raftServer().getDivision(RaftGroupId.valueOf(GROUP))) {
                     watchdog.start();
                     await().untilAsserted(() -> assertThat(halts)
