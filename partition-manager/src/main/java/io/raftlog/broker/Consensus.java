@@ -1,6 +1,7 @@
 package io.raftlog.broker;
 
 import io.raftlog.broker.api.QuorumHandler;
+import io.raftlog.broker.cluster.KnownNodes;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.NodeLevels;
 import io.raftlog.broker.cluster.leadership.HostGroups;
@@ -101,8 +102,7 @@ record Consensus(
                         config.nodeId(),
                         config.timing().liveness(),
                         new HostReplicas(host, metadataGroupId),
-                        new RaftPortLinks(
-                                port, config.clusterId(), config.timing().liveness()),
+                        new RaftPortLinks(port, config.timing().liveness()),
                         node.clock(),
                         freshness));
         node.monitoring()
@@ -137,7 +137,9 @@ record Consensus(
                         config.timing().election(),
                         storage.failStop(),
                         config.storage().raftLog(),
-                        () -> node.images().latest().level()),
+                        () -> node.images().latest().level(),
+                        new KnownNodes(
+                                config.clusterId(), metadataGroupId, config.foundingNodes(), node.images()::latest)),
                 groupId -> {
                     if (!groupId.equals(metadataGroupId)) {
                         return storage.replicas().open(PartitionId.fromUuid(groupId));

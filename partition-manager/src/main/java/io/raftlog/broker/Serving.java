@@ -147,7 +147,6 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         PeerPort port = consensus.host().peers().port();
         long incarnation = incarnation();
         var heartbeats = new HeartbeatSender(
-                config.clusterId(),
                 config.timing().liveness().heartbeatInterval(),
                 () -> new PeerLinks.Beat(
                         incarnation,
@@ -158,8 +157,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                         kafkaAddress,
                         Format.NEWEST_LEVEL));
         node.resources().add(consensus.quorum().serve());
-        node.resources()
-                .add(RaftPortLinks.servePreVotes(port, config.clusterId(), consensus.liveness()::handlePreVote));
+        node.resources().add(RaftPortLinks.servePreVotes(port, consensus.liveness()::handlePreVote));
         node.resources().add(port.serveStreams(HeartbeatSender.METHOD, heartbeats));
     }
 

@@ -14,6 +14,7 @@ import io.raftlog.protocol.Refusal;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Applies the commands that change replica assignments and node states.
@@ -50,8 +51,16 @@ final class MembershipRules {
     }
 
     private Decision moveReplicas(List<Move> requested) {
+        // Each move copies the membership, so the number of partitions must bound the number of moves.
+        Set<PartitionId> moved = new HashSet<>();
         for (Move move : requested) {
             PartitionId partition = PartitionIds.fromProto(move.getPartition());
+            if (!moved.add(partition)) {
+                return refuse(
+                        ErrorCode.INVALID_PLACEMENT,
+                        draft.before().nameOf(partition) + " is moved twice in one request",
+                        "name each partition once");
+            }
             Optional<Refusal> refusal = check(partition, move.getTargetList());
             if (refusal.isPresent()) {
                 return draft.refused(refusal.get());

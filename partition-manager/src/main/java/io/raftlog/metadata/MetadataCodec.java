@@ -61,10 +61,14 @@ public final class MetadataCodec {
      * @throws IllegalStateException if the command is invalid
      */
     public static Command decodeCommand(ByteBuffer bytes) {
+        return decodeWithFormat(bytes).toBuilder().clearFormat().build();
+    }
+
+    /** Like {@link #decodeCommand}, but keeps the format field. */
+    static Command decodeWithFormat(ByteBuffer bytes) {
         try {
-            Command.Builder builder = Command.parseFrom(bytes.duplicate()).toBuilder();
-            Format.METADATA_COMMAND.requireKnown(builder.getFormat());
-            Command command = builder.clearFormat().build();
+            Command command = Command.parseFrom(bytes.duplicate());
+            Format.METADATA_COMMAND.requireKnown(command.getFormat());
             validate(command);
             return command;
         } catch (InvalidProtocolBufferException e) {

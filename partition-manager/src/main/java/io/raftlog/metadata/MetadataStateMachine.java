@@ -100,6 +100,16 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     }
 
     @Override
+    public void validate(ByteBuffer command) {
+        MetadataCodec.decodeWithFormat(command);
+    }
+
+    @Override
+    public void validateForwarded(ByteBuffer command, int nodeId) {
+        ForwardedCommands.validate(MetadataCodec.decodeWithFormat(command), nodeId, images.latest());
+    }
+
+    @Override
     public synchronized ByteBuffer apply(EntryPosition position, ByteBuffer command) {
         if (isApplied(position)) {
             // The entry was in flight while a snapshot that includes it was installed.
@@ -147,7 +157,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         return SeedContent.ofCheckpoint(snapshot.applied(), MetadataSnapshotCodec.encode(snapshot));
     }
 
-    private synchronized Optional<MetadataSnapshot> snapshot() {
+    synchronized Optional<MetadataSnapshot> snapshot() {
         return applied == null
                 ? Optional.empty()
                 : Optional.of(new MetadataSnapshot(

@@ -22,6 +22,7 @@ import io.raftlog.protocol.v1.GroupsGrpc;
 import io.raftlog.tier.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
+import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
@@ -82,6 +83,52 @@ class HostileCallersTest extends AttackedNode {
         }
     }
 
+    /** In the Raft log this command would halt every node, also after a restart. */
+    @Test
+    void aForwardedCommandThatCannotBeAppliedIsRejected() throws Exception {
+        byte propose = 6;
+        byte[] proposal = ByteBuffer.allocate(29)
+                .putLong(TestCluster.METADATA_GROUP.getMostSignificantBits())
+                .putLong(TestCluster.METADATA_GROUP.getLeastSignificantBits())
+                .putLong(1)
+                .putInt(60_000)
+                .put((byte) -1)
+                .array();
+
+        assertThat(replyOfRaftPort(raftFrame(propose, proposal))).contains("not a metadata command");
+    }
+
+    @Test
+    void aStrangerGetsNoSeed() throws Exception {
+        byte stream = 11;
+        for (String method : List.of("heartbeats", "partition-seeds", "metadata-seeds")) {
+            assertThat(replyOfRaftPort(raftFrame(stream, method.getBytes(US_ASCII))))
+                    .contains("not a node of the cluster");
+        }
+    }
+
+    /** Sends a frame as the unknown node 2, and returns the reply as text. */
+    private static String replyOfRaftPort(byte[] frame) throws IOException {
+        try (var socket = new Socket("127.0.0.1", raftPort)) {
+            socket.setSoTimeout(Math.toIntExact(TestCluster.TIMEOUT.toMillis()));
+            socket.getOutputStream().write(concat("RLRAFT\0\2".getBytes(US_ASCII), handshake(2), frame));
+            var in = new DataInputStream(socket.getInputStream());
+            in.skipNBytes(in.readInt());
+            return new String(in.readNBytes(in.readInt()), US_ASCII);
+        }
+    }
+
+    private static byte[] handshake(int nodeId) {
+        byte identify = 10;
+        return raftFrame(
+                identify,
+                ByteBuffer.allocate(16)
+                        .putInt(nodeId)
+                        .putLong(0)
+                        .put("test".getBytes(US_ASCII))
+                        .array());
+    }
+
     private static byte[] raftFrame(byte kind, byte[] payload) {
         return ByteBuffer.allocate(13 + payload.length)
                 .putInt(9 + payload.length)
@@ -94,7 +141,7 @@ class HostileCallersTest extends AttackedNode {
     private static void sendToRaftPort(byte[] first, byte[] second) throws IOException {
         try (var socket = new Socket("127.0.0.1", raftPort)) {
             socket.setSoTimeout(Math.toIntExact(TestCluster.TIMEOUT.toMillis()));
-            socket.getOutputStream().write(concat("RLRAFT\0\2".getBytes(US_ASCII), first, second));
+            socket.getOutputStream().write(concat("RLRAFT\0\2".getBytes(US_ASCII), handshake(1), first, second));
             socket.shutdownOutput();
             assertThat(socket.getInputStream().readAllBytes()).isNotEmpty();
         }

@@ -8,7 +8,6 @@ import io.raftlog.broker.cluster.liveness.HeartbeatSender;
 import io.raftlog.broker.runtime.PeerPorts;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.peer.v1.Heartbeat;
-import io.raftlog.peer.v1.WatchRequest;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
@@ -35,7 +34,8 @@ class UnreadyNodeTest {
     void itDoesNotBecomeALeaderUntilItIsReady() throws Exception {
         try (TestCluster nodes = new TestCluster(folder, 3).start();
                 var observers = new PeerPorts(folder)) {
-            PeerPort port = observers.start(9);
+            // Only a node of the cluster gets heartbeats.
+            PeerPort port = observers.start(1);
             port.addNode(new RaftMember(3, new NodeAddress("127.0.0.1", nodes.raftPort(3))));
             ByteString orders = nodes.createStable("orders", 3, Map.of());
             PartitionId preferring = TestClient.partition(orders, partitionPreferring(nodes, 3));
@@ -74,7 +74,6 @@ class UnreadyNodeTest {
 
     private static Heartbeat heartbeatOf(PeerPort port, int nodeId) throws IOException {
         try (var stream = port.open(nodeId, HeartbeatSender.METHOD, TestCluster.TIMEOUT)) {
-            stream.send(WatchRequest.newBuilder().setClusterId("test").build());
             return stream.receive();
         }
     }

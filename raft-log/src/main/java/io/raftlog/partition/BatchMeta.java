@@ -56,6 +56,14 @@ public record BatchMeta(
                 batch.baseSequence());
     }
 
+    /** Whether the header of a batch agrees with this metadata and the offset. The CRC is compared, not computed. */
+    boolean describes(RecordBatch batch, long baseOffset) {
+        return batch.baseOffset() == baseOffset
+                && batch.sizeInBytes() == sizeBytes
+                && batch.offsets() == count
+                && batch.crc() == crc;
+    }
+
     boolean idempotent() {
         return producerId >= 0;
     }

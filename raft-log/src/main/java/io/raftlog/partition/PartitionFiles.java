@@ -96,10 +96,6 @@ final class PartitionFiles implements ReplicaFiles {
     }
 
     private static boolean matches(BatchMeta expected, long offset, RecordBatch found) {
-        return found.baseOffset() == offset
-                && found.sizeInBytes() == expected.sizeBytes()
-                && found.offsets() == expected.count()
-                && found.crc() == expected.crc()
-                && found.crcMatches();
+        return expected.describes(found, offset) && found.crcMatches();
     }
 }

@@ -11,6 +11,7 @@ import io.raftlog.partition.seed.SeedOffer;
 import io.raftlog.partition.seed.SeedUnavailableException;
 import io.raftlog.raft.Checkpoint;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.IncomingEntry;
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.ReplicaFiles;
@@ -175,7 +176,17 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         // The second condition rejects an append that was proposed after a failed one, which would leave a gap.
         return decoded.term() == term
                 && (!(decoded instanceof AppendBatches append)
-                        || append.baseOffset() == files.writes().endOffset());
+                        || (append.baseOffset() == files.writes().endOffset() && EntryValidation.isWritable(append)));
+    }
+
+    @Override
+    public void validateForwarded(ByteBuffer command, int nodeId) {
+        throw new IllegalArgumentException("only the leader of a partition proposes its commands");
+    }
+
+    @Override
+    public void validateIncoming(List<IncomingEntry> entries, Iterator<ByteBuffer> preceding) {
+        EntryValidation.validate(entries, preceding, () -> applied().nextOffset());
     }
 
     /**

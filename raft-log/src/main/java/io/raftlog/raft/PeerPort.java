@@ -22,8 +22,21 @@ public interface PeerPort {
      * @param name identifies the method on the wire
      * @param requests parses the messages of the node that calls or opens the stream
      * @param responses parses the messages of the node that serves the method
+     * @param membersOnly whether the method is refused to a node that the serving node does not know
      */
-    record Method<Q extends MessageLite, R extends MessageLite>(String name, Parser<Q> requests, Parser<R> responses) {}
+    record Method<Q extends MessageLite, R extends MessageLite>(
+            String name, Parser<Q> requests, Parser<R> responses, boolean membersOnly) {
+        /** A method that only the nodes of the cluster may use. */
+        public Method(String name, Parser<Q> requests, Parser<R> responses) {
+            this(name, requests, responses, true);
+        }
+
+        /** A method that any node with the cluster's id may use. */
+        public static <Q extends MessageLite, R extends MessageLite> Method<Q, R> forAnyNode(
+                String name, Parser<Q> requests, Parser<R> responses) {
+            return new Method<>(name, requests, responses, false);
+        }
+    }
 
     /**
      * One end of a stream, which sends messages of type {@code S} and receives messages of type {@code R}. After an
@@ -70,7 +83,7 @@ public interface PeerPort {
     /**
      * Calls another node. Never blocks. The future may complete on the thread that reads the connection, so dependent
      * actions must not block. It fails with an {@link IOException} or a {@link java.util.concurrent.TimeoutException};
-     * the node may have handled the request in both cases.
+     * the node may have handled the request in both cases. A call that times out before it is sent is dropped.
      */
     <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> call(
             int nodeId, Method<Q, R> method, Q request, Duration timeout);
@@ -82,7 +95,7 @@ public interface PeerPort {
      * @throws java.net.ConnectException if the connection is refused, which means that no process listens at the
      *     node's address
      * @throws RemoteFailureException if the node does not serve the method, for example because it is starting or
-     *     stopping
+     *     stopping, or does not know this node yet
      */
     <Q extends MessageLite, R extends MessageLite> Stream<Q, R> open(
             int nodeId, Method<Q, R> method, Duration readTimeout) throws IOException;

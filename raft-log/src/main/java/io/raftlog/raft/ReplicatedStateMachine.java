@@ -9,8 +9,9 @@ import java.util.Optional;
  * A state machine that a Raft group replicates: every replica applies the committed commands in order.
  *
  * <p>The group's apply thread calls {@link #apply}, {@link #passed}, {@link #leaderReady} and {@link #opened}; other
- * methods may be called by any thread. No method may block on the group itself. An exception from any method halts the
- * process, because skipping an entry would let replicas diverge silently.
+ * methods may be called by any thread. No method may block on the group itself. An exception from a {@code validate}
+ * method refuses the command. An exception from any other method halts the process, because skipping an entry would let
+ * replicas diverge silently.
  */
 public interface ReplicatedStateMachine {
     /** Returns the maximum size of a proposed command. Each group allocates a buffer of this size. */
@@ -32,6 +33,27 @@ public interface ReplicatedStateMachine {
      */
     default Optional<EntryPosition> restored() {
         return Optional.empty();
+    }
+
+    /** Throws if {@link #apply} could fail for this command. The leader calls this before it appends the command. */
+    default void validate(ByteBuffer command) {}
+
+    /**
+     * Throws if another node may not propose this command. The leader calls this after {@link #validate}.
+     *
+     * @param nodeId the id that the forwarding node claims; it may be unknown to the cluster
+     */
+    default void validateForwarded(ByteBuffer command, int nodeId) {}
+
+    /**
+     * Throws if this replica could not write or apply the entries. A follower calls this before it appends them, on the
+     * thread that reads the connection.
+     *
+     * @param preceding the commands between the applied state and the entries, newest first; valid only during this
+     *     call
+     */
+    default void validateIncoming(List<IncomingEntry> entries, Iterator<ByteBuffer> preceding) {
+        entries.forEach(entry -> validate(entry.command()));
     }
 
     /**

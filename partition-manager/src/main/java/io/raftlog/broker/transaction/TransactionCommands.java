@@ -3,6 +3,7 @@ package io.raftlog.broker.transaction;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.ForwardedCommands;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.v1.TransactionChange;
@@ -22,7 +23,7 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public final class TransactionCommands {
 
-    private static final int MAX_COMMANDS_PER_ENTRY = 1_000;
+    private static final int MAX_COMMANDS_PER_ENTRY = ForwardedCommands.MAX_TRANSACTION_CHANGES;
     /** Bounds the retries that pile up while the metadata group has no leader. */
     private static final int MAX_QUEUED = 10 * MAX_COMMANDS_PER_ENTRY;
 

@@ -1,6 +1,7 @@
 package io.raftlog.broker.runtime;
 
 import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
@@ -32,10 +33,19 @@ public final class PeerPorts implements AutoCloseable {
         this.folder = folder;
     }
 
-    /** Starts a node on a free port. */
+    /** Starts a node of the cluster "test" on a free port. */
     public PeerPort start(int nodeId) throws IOException {
+        return start(nodeId, "test");
+    }
+
+    public PeerPort start(int nodeId, String clusterId) throws IOException {
         var config = new RaftHost.Config(
-                nodeId, folder.resolve("port-" + nodeId), new NodeAddress("127.0.0.1", 0), Duration.ofSeconds(1), FAIL);
+                        nodeId,
+                        folder.resolve("port-" + nodeId),
+                        new NodeAddress("127.0.0.1", 0),
+                        Duration.ofSeconds(1),
+                        FAIL)
+                .with(ClusterNodes.any(clusterId));
         RaftHost host = RaftHost.start(config, group -> {
             throw new AssertionError(group);
         });

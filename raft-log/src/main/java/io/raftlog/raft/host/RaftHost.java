@@ -4,6 +4,7 @@ import io.raftlog.budget.NodeBudgets;
 import io.raftlog.format.Format;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
+import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.GroupQuarantinedException;
 import io.raftlog.raft.ProposalRejectedException;
@@ -69,6 +70,7 @@ public final class RaftHost implements AutoCloseable {
      * @param electionTimeout a follower that receives nothing from a leader starts an election after 1 to 5/3 times
      *     this duration. A leader that reaches no majority for this long steps down
      * @param clusterLevel the current level, see {@link RaftGroupHandle#clusterLevel}
+     * @param nodes the nodes that the Raft port serves
      */
     public record Config(
             int nodeId,
@@ -79,7 +81,8 @@ public final class RaftHost implements AutoCloseable {
             Duration electionTimeout,
             FailStop failStop,
             RaftLogPolicy raftLog,
-            IntSupplier clusterLevel) {
+            IntSupplier clusterLevel,
+            ClusterNodes nodes) {
         public Config(
                 int nodeId,
                 Path directory,
@@ -96,11 +99,17 @@ public final class RaftHost implements AutoCloseable {
                     electionTimeout,
                     failStop,
                     raftLog,
-                    () -> Format.NEWEST_LEVEL);
+                    () -> Format.NEWEST_LEVEL,
+                    ClusterNodes.any(""));
         }
 
         public Config(int nodeId, Path directory, NodeAddress bind, Duration electionTimeout, FailStop failStop) {
             this(nodeId, directory, bind, electionTimeout, failStop, RaftLogPolicy.DEFAULT);
+        }
+
+        public Config with(ClusterNodes others) {
+            return new Config(
+                    nodeId, directory, bind, budgets, routes, electionTimeout, failStop, raftLog, clusterLevel, others);
         }
     }
 
@@ -143,7 +152,8 @@ public final class RaftHost implements AutoCloseable {
                                 proposals::handle,
                                 this::confirmsVote,
                                 opening,
-                                newReplicas)
+                                newReplicas,
+                                config.nodes())
                         .asParameters())
                 // Ratis' default startup option would delete existing data.
                 .setOption(StartupOption.RECOVER)
@@ -296,8 +306,8 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Submits a command to the group's leader on any node, following leader hints and retrying until the timeout. The
-     * group need not be open on this node. After any failure other than {@link ProposalRejectedException}, the outcome
-     * is unknown.
+     * group need not be open on this node. Never blocks: under overload the command fails with {@link
+     * ProposalRejectedException}. After any other failure, the outcome is unknown.
      */
     public CompletableFuture<ByteBuffer> submit(
             UUID groupId, List<RaftMember> members, ByteBuffer command, Duration timeout) {

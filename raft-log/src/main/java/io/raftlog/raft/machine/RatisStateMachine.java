@@ -10,7 +10,9 @@ import io.raftlog.raft.gate.DurableMark;
 import io.raftlog.raft.ratis.Bytes;
 import io.raftlog.raft.ratis.GroupProperties;
 import io.raftlog.raft.ratis.Proposal;
+import io.raftlog.raft.ratis.ProposalRouter;
 import io.raftlog.raft.ratis.RatisGroup;
+import io.raftlog.raft.transport.AppendValidator;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.workaround.ListenerTimers;
 import java.io.IOException;
@@ -26,6 +28,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -53,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * Connects a {@link ReplicatedStateMachine} to Ratis' callbacks, and halts the process on errors that Ratis would
  * ignore.
  */
-public class RatisStateMachine extends BaseStateMachine {
+public class RatisStateMachine extends BaseStateMachine implements AppendValidator {
     private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
 
     private final ReplicatedStateMachine machine;
@@ -191,14 +194,31 @@ public class RatisStateMachine extends BaseStateMachine {
     }
 
     @Override
+    public void validate(AppendEntriesRequestProto request) throws IOException {
+        new IncomingAppend(request, group().division(), getLastAppliedTermIndex()).validate(machine);
+    }
+
+    /** Called only on a leader that has applied the entries of all earlier terms, and outside its locks. */
+    @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
         Proposal proposal = Proposal.of(request.getMessage());
-        return TransactionContext.newBuilder()
+        TransactionContext transaction = TransactionContext.newBuilder()
                 .setStateMachine(this)
                 .setClientRequest(request)
                 .setLogData(proposal.command())
                 .setStateMachineData(proposal.data().isEmpty() ? null : proposal.data())
                 .build();
+        // An oversized command is not parsed: preAppendTransaction rejects it.
+        if (proposal.command().size() <= machine.maxCommandBytes()) {
+            try {
+                machine.validate(Bytes.buffer(proposal.command()));
+                ProposalRouter.forwarderOf(request.getMessage())
+                        .ifPresent(nodeId -> machine.validateForwarded(Bytes.buffer(proposal.command()), nodeId));
+            } catch (RuntimeException e) {
+                transaction.setException(e);
+            }
+        }
+        return transaction;
     }
 
     /** Rejects oversized commands before they enter the log, where writing them would fail on every replica. */
@@ -367,9 +387,7 @@ public class RatisStateMachine extends BaseStateMachine {
             failStop.halt(
                     groupUuid(),
                     "Ratis closed a group unexpectedly",
-                    new IllegalStateException(
-                            "it does so after an error, see the log lines before, and after a pause of"
-                                    + " the whole process for more than a minute"));
+                    new IllegalStateException("it does so after an error, see the log lines before"));
         }
         unregisterTimer.run();
         checkpointer.remove(check);

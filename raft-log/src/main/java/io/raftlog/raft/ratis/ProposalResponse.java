@@ -15,7 +15,7 @@ sealed interface ProposalResponse {
     record Applied(ByteBuffer reply) implements ProposalResponse {}
 
     /** The command never entered the Raft log. */
-    record Rejected() implements ProposalResponse {}
+    record Rejected(String reason) implements ProposalResponse {}
 
     /**
      * @param leaderId the node to try instead; 0 if unknown
@@ -35,7 +35,7 @@ sealed interface ProposalResponse {
             bytes.put((byte) 2).putInt(notLeader.leaderId()).put(address).flip();
             return UnsafeByteOperations.unsafeWrap(bytes);
         }
-        return ByteString.copyFrom(new byte[] {1});
+        return ByteString.copyFrom(new byte[] {1}).concat(ByteString.copyFromUtf8(((Rejected) this).reason()));
     }
 
     /**
@@ -48,7 +48,7 @@ sealed interface ProposalResponse {
         int kind = bytes.hasRemaining() ? bytes.get() : -1;
         return switch (kind) {
             case 0 -> new Applied(bytes.slice());
-            case 1 -> new Rejected();
+            case 1 -> new Rejected(StandardCharsets.UTF_8.decode(bytes).toString());
             case 2 -> notLeader(bytes);
             default -> throw new IllegalArgumentException("a proposal response has the unknown kind " + kind);
         };

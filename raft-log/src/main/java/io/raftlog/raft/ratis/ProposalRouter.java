@@ -1,6 +1,7 @@
 package io.raftlog.raft.ratis;
 
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftMember;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -19,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,14 +42,38 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * Routes a proposal to its group's leader. It tries the members in turn, follows leader hints, and retries until the
  * deadline.
  *
+ * <p>A proposal waits in two {@linkplain ProposalQueue queues}. The sender's queue provides back-pressure. The leader's
+ * queue bounds what all senders together cost, and keeps them from contending for Ratis' lock. An attempt has no
+ * timeout of its own, because a copy would only add to the load of a slow leader. It ends when the leader responds or
+ * its connection breaks.
+ *
+ * <pre>
+ * forwarded proposal:  group id 16 | proposal number 8 | timeout in milliseconds 4 | command
+ * </pre>
+ *
  * <p>Thread-safe.
  */
 public final class ProposalRouter {
     private static final long RETRY_BACKOFF_MS = 50;
-    /** The timeout of one attempt, after which the next member is tried. A command may thus be proposed twice. */
-    private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
+    private static final int HEADER_BYTES = 3 * Long.BYTES + Integer.BYTES;
 
-    private static final int GROUP_ID_BYTES = 2 * Long.BYTES;
+    /** Caps the timeout that a sender names, because a pending proposal takes up room in the queue. */
+    private static final int MAX_TIMEOUT_MS = 60_000;
+
+    private static final ProposalQueue.Limits SENDER_LIMITS = new ProposalQueue.Limits(128, 10_000, 16 << 20);
+
+    /** Far fewer are in flight than Ratis' 4,096 pending requests, which the group's own proposals need too. */
+    private static final ProposalQueue.Limits LEADER_LIMITS = new ProposalQueue.Limits(256, 2_048, 16 << 20);
+
+    /** The sender of a proposal that was made on this node. */
+    private static final int LOCAL = 0;
+
+    private final ProposalQueue<ByteBuffer> outgoing = new ProposalQueue<>("raft-proposals-out", SENDER_LIMITS);
+    private final ProposalQueue<ProposalResponse> incoming = new ProposalQueue<>("raft-proposals-in", LEADER_LIMITS);
+
+    /** Numbers this node's proposals. It starts at random, so that a restarted node does not repeat a number. */
+    private final AtomicLong numbers =
+            new AtomicLong(ThreadLocalRandom.current().nextLong());
 
     private final Supplier<RaftServer> server;
     private final ClientId clientId = ClientId.randomId();
@@ -64,38 +91,61 @@ public final class ProposalRouter {
     }
 
     /**
-     * Submits a command to the group's leader. The future fails with {@link ProposalRejectedException} if the command
-     * had no effect. After any other failure, the outcome is unknown.
+     * Submits a command to the group's leader, without blocking. The future fails with {@link
+     * ProposalRejectedException} if the command had no effect. After any other failure, the outcome is unknown.
      */
     public CompletableFuture<ByteBuffer> submit(
             UUID groupId, List<RaftMember> members, ByteBuffer command, Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
-        var submission = new Submission(groupId, members, command, deadline);
-        int leader = lastLeaders.getOrDefault(groupId, 0);
-        submission.send(members.stream()
-                .filter(member -> member.nodeId() == leader)
-                .findFirst()
-                .orElseGet(() -> submission.member(0)));
-        return submission.result.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        var id = new ProposalQueue.Id(LOCAL, numbers.incrementAndGet());
+        return outgoing.add(id, command.remaining(), timeout, () -> {
+            var submission = new Submission(id, groupId, members, command, deadline);
+            int leader = lastLeaders.getOrDefault(groupId, 0);
+            submission.send(members.stream()
+                    .filter(member -> member.nodeId() == leader)
+                    .findFirst()
+                    .orElseGet(() -> submission.member(0)));
+            return submission.result;
+        });
     }
 
-    /** Handles a command that another node has forwarded. */
-    public CompletableFuture<ByteString> handle(ByteString proposal) {
+    /** Handles a command that another node has forwarded. Never blocks. */
+    public CompletableFuture<ByteString> handle(int nodeId, ByteString proposal) {
         ByteBuffer bytes = proposal.asReadOnlyByteBuffer();
-        if (bytes.remaining() < GROUP_ID_BYTES) {
+        if (bytes.remaining() < HEADER_BYTES) {
             return CompletableFuture.failedFuture(new IOException("a proposal of " + bytes.remaining() + " bytes"));
         }
-        return proposeHere(new UUID(bytes.getLong(), bytes.getLong()), bytes.slice())
-                .thenApply(ProposalResponse::encode);
+        var groupId = new UUID(bytes.getLong(), bytes.getLong());
+        var id = new ProposalQueue.Id(nodeId, bytes.getLong());
+        var timeout = Duration.ofMillis(Math.min(bytes.getInt(), MAX_TIMEOUT_MS));
+        return enqueue(id, groupId, bytes.slice(), timeout).thenApply(ProposalResponse::encode);
+    }
+
+    /** The node that has forwarded the message of a request; empty if it was proposed on this node. */
+    public static OptionalInt forwarderOf(Message message) {
+        return message instanceof Proposed proposed && proposed.nodeId != LOCAL
+                ? OptionalInt.of(proposed.nodeId)
+                : OptionalInt.empty();
     }
 
     public void close() {
         closed = true;
+        outgoing.close();
+        incoming.close();
         retries.shutdownNow();
     }
 
-    private CompletableFuture<ProposalResponse> proposeHere(UUID groupId, ByteBuffer command) {
-        var proposed = new Proposed(Bytes.share(command));
+    private CompletableFuture<ProposalResponse> enqueue(
+            ProposalQueue.Id id, UUID groupId, ByteBuffer command, Duration timeout) {
+        return incoming.add(id, command.remaining(), timeout, () -> proposeHere(id.nodeId(), groupId, command))
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof ProposalRejectedException rejected
+                        ? CompletableFuture.completedFuture(
+                                new ProposalResponse.Rejected(String.valueOf(rejected.getMessage())))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<ProposalResponse> proposeHere(int nodeId, UUID groupId, ByteBuffer command) {
+        var proposed = new Proposed(nodeId, Bytes.share(command));
         try {
             RaftGroupId group = RaftGroupId.valueOf(groupId);
             var request = RaftClientRequest.newBuilder()
@@ -116,10 +166,12 @@ public final class ProposalRouter {
 
     /** A command that records whether Ratis has read it. An unread command cannot be in the Raft log. */
     private static final class Proposed implements Message {
+        private final int nodeId;
         private final ByteString command;
         private volatile boolean read;
 
-        Proposed(ByteString command) {
+        Proposed(int nodeId, ByteString command) {
+            this.nodeId = nodeId;
             this.command = command;
         }
 
@@ -141,14 +193,16 @@ public final class ProposalRouter {
                     ? new ProposalResponse.NotLeader(0, "")
                     : new ProposalResponse.NotLeader(PeerIds.nodeId(suggested.getId()), suggested.getAddress());
         }
-        if (reply.getException() instanceof StateMachineException) {
-            return new ProposalResponse.Rejected();
+        if (reply.getException() instanceof StateMachineException rejected) {
+            Throwable reason = rejected.getCause() == null ? rejected : rejected.getCause();
+            return new ProposalResponse.Rejected(String.valueOf(reason.getMessage()));
         }
         throw new CompletionException(reply.getException());
     }
 
     /** The attempts to deliver one command to the leader. */
     private final class Submission {
+        private final ProposalQueue.Id id;
         private final UUID groupId;
         private final List<RaftMember> members;
         private final ByteBuffer command;
@@ -162,7 +216,9 @@ public final class ProposalRouter {
         /** Whether an attempt ended with an unknown outcome. */
         private volatile boolean maybeAppended;
 
-        Submission(UUID groupId, List<RaftMember> members, ByteBuffer command, long deadlineNanos) {
+        Submission(
+                ProposalQueue.Id id, UUID groupId, List<RaftMember> members, ByteBuffer command, long deadlineNanos) {
+            this.id = id;
             this.groupId = groupId;
             this.members = members;
             this.command = command;
@@ -178,25 +234,29 @@ public final class ProposalRouter {
                 result.completeExceptionally(new IllegalStateException("the Raft host is closed"));
                 return;
             }
-            attempt(member)
-                    .orTimeout(ATTEMPT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                    .whenComplete((response, failure) -> {
-                        if (failure != null) {
-                            maybeAppended = true;
-                            retry(member(members.indexOf(member) + 1), failure);
-                        } else {
-                            onResponse(response, member);
-                        }
-                    });
+            if (result.isDone()) {
+                return;
+            }
+            attempt(member).whenComplete((response, failure) -> {
+                if (failure != null) {
+                    maybeAppended = true;
+                    retry(member(members.indexOf(member) + 1), failure);
+                } else {
+                    onResponse(response, member);
+                }
+            });
         }
 
         private CompletableFuture<ProposalResponse> attempt(RaftMember member) {
+            var timeout = Duration.ofNanos(deadlineNanos - System.nanoTime());
             if (PeerIds.of(member.nodeId()).equals(server.get().getId())) {
-                return proposeHere(groupId, command.duplicate());
+                return enqueue(id, groupId, command.duplicate(), timeout);
             }
-            var proposal = ByteBuffer.allocate(GROUP_ID_BYTES + command.remaining());
+            var proposal = ByteBuffer.allocate(HEADER_BYTES + command.remaining());
             proposal.putLong(groupId.getMostSignificantBits())
                     .putLong(groupId.getLeastSignificantBits())
+                    .putLong(id.number())
+                    .putInt((int) Math.min(timeout.toMillis(), MAX_TIMEOUT_MS))
                     .put(command.duplicate())
                     .flip();
             return ((PeerTransport) server.get().getServerRpc())
@@ -210,11 +270,12 @@ public final class ProposalRouter {
                 result.complete(applied.reply());
             } else if (response instanceof ProposalResponse.NotLeader notLeader) {
                 follow(notLeader, member);
-            } else if (maybeAppended) {
-                result.completeExceptionally(
-                        new IOException("rejected, but an earlier attempt may have been appended"));
             } else {
-                result.completeExceptionally(new ProposalRejectedException("rejected before it was appended"));
+                String reason = ((ProposalResponse.Rejected) response).reason();
+                result.completeExceptionally(
+                        maybeAppended
+                                ? new IOException("rejected, but an earlier attempt may have been appended: " + reason)
+                                : new ProposalRejectedException("rejected before it was appended: " + reason));
             }
         }
 

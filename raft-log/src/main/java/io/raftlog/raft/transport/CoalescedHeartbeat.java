@@ -59,7 +59,11 @@ record CoalescedHeartbeat(RaftPeerId leader, List<Led> groups) {
                 throw new IOException(
                         "malformed heartbeat: " + bytes.size() + " bytes, of which " + idBytes + " for an id");
             }
-            RaftPeerId leader = RaftPeerId.valueOf(bytes.substring(Integer.BYTES, Integer.BYTES + idBytes));
+            ByteString id = bytes.substring(Integer.BYTES, Integer.BYTES + idBytes);
+            if (PeerIds.parse(id) == 0) {
+                throw new IOException("malformed heartbeat: " + bytes.size() + " bytes with an invalid peer id");
+            }
+            RaftPeerId leader = RaftPeerId.valueOf(id);
             in.position(Integer.BYTES + idBytes);
             List<Led> groups = new ArrayList<>(in.remaining() / GROUP_BYTES);
             while (in.hasRemaining()) {

@@ -14,7 +14,7 @@ enum FrameKind {
     CALL(7),
     PROBE(8),
     HEARTBEAT(9),
-    /** Requests the id of the receiving node. The first call on every connection. */
+    /** Exchanges the {@link Handshake} of both nodes. The first call on every connection. */
     IDENTIFY(10),
     /** Dedicates the connection to a stream of a {@link io.raftlog.raft.PeerPort} method. */
     STREAM(11),

@@ -42,7 +42,7 @@ public enum GroupPresence {
         return ByteString.copyFrom(new byte[] {presence.id});
     }
 
-    private static GroupPresence at(RaftServer server, RaftGroupId groupId) {
+    static GroupPresence at(RaftServer server, RaftGroupId groupId) {
         for (RaftGroupId known : server.getGroupIds()) {
             if (known.equals(groupId)) {
                 try {

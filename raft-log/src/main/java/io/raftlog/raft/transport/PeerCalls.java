@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.common.Futures;
 import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.OpeningGroups;
@@ -11,6 +12,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -22,24 +24,30 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
+import org.apache.ratis.thirdparty.com.google.common.util.concurrent.MoreExecutors;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
-import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Dispatches incoming calls from other nodes to the local Raft server.
+ * Dispatches incoming calls from other nodes to the local Raft server, once {@link PeerAdmission} has admitted the
+ * caller and {@link RaftMessages} has checked the message.
  *
  * <p>Thread-safe.
  */
-final class PeerCalls implements PeerListener.Calls {
+final class PeerCalls implements PeerListener.Handshakes {
     private static final Logger LOG = LoggerFactory.getLogger(PeerCalls.class);
 
+    /** The size of the largest Raft message that has no entries. */
+    private static final int MAX_CONTROL_BYTES = 64 << 10;
+
     private final RaftServer server;
+    private final PeerAdmission admission;
     private final ProposalHandler proposals;
     private final DurableVotes votes;
     private final PeerMethods methods;
@@ -49,10 +57,12 @@ final class PeerCalls implements PeerListener.Calls {
     private final GroupCallQueues appends;
     private final GroupCallQueues installations;
     private final LeaderConfirmations leaders;
+    private final ThrottledLog invalid = new ThrottledLog(LOG::warn);
 
     /** @param blockingExecutor runs the calls that may block. Such a call fails if the executor has no free thread */
     PeerCalls(
             RaftServer server,
+            PeerAdmission admission,
             ProposalHandler proposals,
             DurableVotes votes,
             PeerMethods methods,
@@ -60,6 +70,7 @@ final class PeerCalls implements PeerListener.Calls {
             NewReplicaVotes newReplicas,
             Executor blockingExecutor) {
         this.server = server;
+        this.admission = admission;
         this.proposals = proposals;
         this.votes = votes;
         this.methods = methods;
@@ -72,84 +83,132 @@ final class PeerCalls implements PeerListener.Calls {
     }
 
     @Override
-    public CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) throws IOException {
+    public PeerListener.Calls accept(FrameSocket connection) throws IOException {
+        Handshake caller = admission.accept(connection);
+        Executor replies = MoreExecutors.newSequentialExecutor(blockingExecutor);
+        return new PeerListener.Calls() {
+            @Override
+            public CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) throws IOException {
+                admission.requireUnfenced(caller, connection);
+                try {
+                    CompletableFuture<Frame.Payload> reply = PeerCalls.this.handle(caller, kind, payload);
+                    // Writing a reply blocks if the caller does not read. That must not stall the thread of a method's
+                    // handler or the apply thread, so one thread for each connection writes their replies.
+                    return (kind == FrameKind.CALL || kind == FrameKind.PROPOSE) && !reply.isDone()
+                            ? reply.whenCompleteAsync((result, failure) -> {}, replies)
+                            : reply.whenComplete((result, failure) -> logIfInvalid(caller, kind, failure));
+                } catch (InvalidMessageException e) {
+                    logIfInvalid(caller, kind, e);
+                    throw e;
+                }
+            }
+
+            @Override
+            public void serveStream(ByteString method, FrameSocket socket) throws IOException {
+                admission.requireUnfenced(caller, connection);
+                methods.serveStream(caller, method, socket);
+            }
+        };
+    }
+
+    private void logIfInvalid(Handshake caller, FrameKind kind, @Nullable Throwable failure) {
+        if (failure != null && Futures.cause(failure) instanceof InvalidMessageException refused) {
+            invalid.log("refusing an invalid " + kind + " from node " + caller.nodeId() + ": " + refused.getMessage());
+        }
+    }
+
+    /** See {@link PeerListener.Calls#handle}. */
+    CompletableFuture<Frame.Payload> handle(Handshake caller, FrameKind kind, ByteString payload) throws IOException {
         return switch (kind) {
             case APPEND -> {
-                AppendEntriesRequestProto append = parseCopying(AppendEntriesRequestProto.parser(), payload);
-                opening.check(append.getServerRequest());
-                yield reply(append(append));
+                RaftMessages.checkFieldCount(payload);
+                yield reply(append(caller, parseCopying(AppendEntriesRequestProto.parser(), payload)));
             }
-            case READ_INDEX -> reply(server.readIndexAsync(parse(ReadIndexRequestProto.parser(), payload)));
-            case VOTE -> runBlocking(() -> vote(parse(RequestVoteRequestProto.parser(), payload)));
+            case READ_INDEX -> {
+                var request = parse(ReadIndexRequestProto.parser(), payload);
+                admit(caller, request.getServerRequest());
+                yield reply(server.readIndexAsync(request));
+            }
+            case VOTE -> runBlocking(() -> vote(caller, parse(RequestVoteRequestProto.parser(), payload)));
             case START_ELECTION ->
                 runBlocking(() -> {
                     var request = parse(StartLeaderElectionRequestProto.parser(), payload);
-                    opening.check(request.getServerRequest());
+                    admit(caller, request.getServerRequest());
                     return server.startLeaderElection(request);
                 });
-            case INSTALL_SNAPSHOT -> reply(install(parse(InstallSnapshotRequestProto.parser(), payload)));
-            case PROPOSE ->
-                CompletableFuture.supplyAsync(() -> proposals.propose(payload), blockingExecutor)
-                        .thenCompose(reply -> reply)
-                        .thenApply(Frame.Payload.Bytes::new);
-            case CALL -> {
-                CompletableFuture<Frame.Payload> reply = methods.handleCall(payload);
-                // Writing the reply may block, so the handler's own thread must not do it.
-                yield reply.isDone() ? reply : reply.whenCompleteAsync((result, failure) -> {}, blockingExecutor);
+            case INSTALL_SNAPSHOT -> reply(install(caller, parse(InstallSnapshotRequestProto.parser(), payload)));
+            case PROPOSE -> {
+                admission.requireOther(caller);
+                yield proposals.propose(caller.nodeId(), payload).thenApply(Frame.Payload.Bytes::new);
             }
+            case CALL -> methods.handleCall(caller, payload);
+            // A node probes the others before it has joined, so the caller need not be a member.
             case PROBE ->
                 CompletableFuture.completedFuture(new Frame.Payload.Bytes(GroupPresence.response(server, payload)));
-            case HEARTBEAT ->
-                CompletableFuture.completedFuture(new Frame.Payload.Bytes(
-                        CoalescedHeartbeat.response(leaders.confirm(CoalescedHeartbeat.read(payload)))));
-            case IDENTIFY -> CompletableFuture.completedFuture(identity());
-            case STREAM, MESSAGE, REPLY, FAILED -> throw new IOException("a " + kind + " frame is not a call");
+            case HEARTBEAT -> CompletableFuture.completedFuture(confirm(caller, payload));
+            case IDENTIFY, STREAM, MESSAGE, REPLY, FAILED ->
+                throw new IOException("a " + kind + " frame is not a call");
             case UNKNOWN -> throw new IOException("this version of raftlog does not support this request type");
         };
     }
 
-    @Override
-    public void serveStream(ByteString method, FrameSocket socket) throws IOException {
-        methods.serveStream(server.getId(), method, socket);
+    /**
+     * Returns the state of the replica that a request is for. Throws if the caller may not send to it, or if it is
+     * opening or closing. Ratis would log the calls to a closing group as errors, or even write them to the Raft log.
+     */
+    private DivisionInfo admit(Handshake caller, RaftRpcRequestProto envelope) throws IOException {
+        RaftMessages.checkEnvelope(envelope, caller.nodeId(), admission.ownId());
+        opening.check(envelope);
+        RaftServer.Division replica = server.getDivision(groupOf(envelope));
+        admission.requireMember(caller, replica);
+        if (replica.getInfo().getLifeCycleState().isClosingOrClosed()) {
+            throw new ServerNotReadyException(groupOf(envelope) + " is closing");
+        }
+        return replica.getInfo();
     }
 
-    private Frame.Payload identity() {
-        return new Frame.Payload.Bytes(ByteString.copyFromUtf8(server.getId().toString()));
+    private static RaftGroupId groupOf(RaftRpcRequestProto envelope) {
+        return ProtoUtils.toRaftGroupId(envelope.getRaftGroupId());
+    }
+
+    private Frame.Payload confirm(Handshake caller, ByteString payload) throws IOException {
+        admission.requireMember(caller);
+        CoalescedHeartbeat heartbeat = CoalescedHeartbeat.read(payload);
+        if (PeerIds.nodeId(heartbeat.leader()) != caller.nodeId()) {
+            throw new InvalidMessageException("it names another sender than the handshake");
+        }
+        return new Frame.Payload.Bytes(CoalescedHeartbeat.response(leaders.confirm(heartbeat)));
     }
 
     /**
      * Handles an append inline if the replica is a follower in the leader's term, because Ratis then only queues the
      * entries. Any other append may block, and runs on the executor.
      */
-    private CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto append) throws IOException {
-        RaftGroupId group = ProtoUtils.toRaftGroupId(append.getServerRequest().getRaftGroupId());
-        DivisionInfo replica = requireNotClosing(group);
+    private CompletableFuture<AppendEntriesReplyProto> append(Handshake caller, AppendEntriesRequestProto append)
+            throws IOException {
+        DivisionInfo replica = admit(caller, append.getServerRequest());
+        RaftMessages.check(append, replica.getCurrentTerm());
+        RaftGroupId group = groupOf(append.getServerRequest());
         boolean queues =
                 (replica.isFollower() || replica.isListener()) && replica.getCurrentTerm() == append.getLeaderTerm();
         return queues
-                ? appends.runOrEnqueue(group, () -> appendNow(append))
-                : appends.add(group, () -> appendNow(append));
+                ? appends.runOrEnqueue(group, () -> appendNow(group, append))
+                : appends.add(group, () -> appendNow(group, append));
     }
 
-    /** Rejects calls to a closing group, which Ratis would otherwise log as errors or even write to the Raft log. */
-    private DivisionInfo requireNotClosing(RaftGroupId group) throws IOException {
-        DivisionInfo replica = server.getDivision(group).getInfo();
-        if (replica.getLifeCycleState().isClosingOrClosed()) {
-            throw new ServerNotReadyException(group + " is closing");
-        }
-        return replica;
-    }
-
-    private CompletableFuture<AppendEntriesReplyProto> appendNow(AppendEntriesRequestProto append) {
+    private CompletableFuture<AppendEntriesReplyProto> appendNow(RaftGroupId group, AppendEntriesRequestProto append) {
         try {
+            if (append.getEntriesCount() > 0) {
+                ((AppendValidator) server.getDivision(group).getStateMachine()).validate(append);
+            }
             return server.appendEntriesAsync(append);
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
-    private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
-        opening.check(request.getServerRequest());
+    private RequestVoteReplyProto vote(Handshake caller, RequestVoteRequestProto request) throws IOException {
+        RaftMessages.check(request, admit(caller, request.getServerRequest()).getCurrentTerm());
         RequestVoteReplyProto reply = newReplicas.reply(PeerTransport.groupOf(request), server.requestVote(request));
         boolean granted = reply.getServerReply().getSuccess() && !request.getPreVote();
         return granted && !maySend(request) ? refused(reply) : reply;
@@ -179,13 +238,14 @@ final class PeerCalls implements PeerListener.Calls {
      * Runs a group's snapshot installations sequentially, because a leader may retry while its first request is still
      * running.
      */
-    private CompletableFuture<InstallSnapshotReplyProto> install(InstallSnapshotRequestProto request) {
-        RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
-        return installations.add(group, () -> {
+    private CompletableFuture<InstallSnapshotReplyProto> install(
+            Handshake caller, InstallSnapshotRequestProto request) {
+        return installations.add(groupOf(request.getServerRequest()), () -> {
             try {
-                opening.check(request.getServerRequest());
-                requireNotClosing(group);
-                return CompletableFuture.completedFuture(server.installSnapshot(withoutKnownMembers(request)));
+                DivisionInfo replica = admit(caller, request.getServerRequest());
+                InstallSnapshotRequestProto reduced = withoutKnownMembers(request);
+                RaftMessages.check(reduced, replica.getCurrentTerm());
+                return CompletableFuture.completedFuture(server.installSnapshot(reduced));
             } catch (IOException e) {
                 return CompletableFuture.failedFuture(e);
             }
@@ -198,9 +258,8 @@ final class PeerCalls implements PeerListener.Calls {
      * close the group.
      */
     private InstallSnapshotRequestProto withoutKnownMembers(InstallSnapshotRequestProto request) throws IOException {
-        RaftConfiguration known = server.getDivision(
-                        ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()))
-                .getRaftConf();
+        RaftConfiguration known =
+                server.getDivision(groupOf(request.getServerRequest())).getRaftConf();
         return LogProtoUtils.toLogEntryProto(known, null, known.getLogEntryIndex())
                         .equals(request.getLastRaftConfigurationLogEntryProto())
                 ? request.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
@@ -228,8 +287,9 @@ final class PeerCalls implements PeerListener.Calls {
                 blockingExecutor);
     }
 
-    /** Parses a message without copying: its byte fields alias the payload. */
-    static <T> T parse(Parser<T> parser, ByteString payload) {
+    /** Parses a message that has no entries. Nothing is copied: its byte fields alias the payload. */
+    static <T> T parse(Parser<T> parser, ByteString payload) throws IOException {
+        RaftMessages.requireIn("the size of the message", payload.size(), 0, MAX_CONTROL_BYTES);
         return parse(parser, payload, true);
     }
 
@@ -237,19 +297,15 @@ final class PeerCalls implements PeerListener.Calls {
      * Parses a message and copies each field. Ratis keeps an entry in memory long after its data is on disk: if the
      * entry shared the payload's array, it would keep all of the data in memory too.
      */
-    private static <T> T parseCopying(Parser<T> parser, ByteString payload) {
+    private static <T> T parseCopying(Parser<T> parser, ByteString payload) throws IOException {
         return parse(parser, payload, false);
     }
 
-    private static <T> T parse(Parser<T> parser, ByteString payload, boolean shared) {
-        try {
-            CodedInputStream in = payload.newCodedInput();
-            in.enableAliasing(shared);
-            T message = parser.parseFrom(in);
-            in.checkLastTagWas(0);
-            return message;
-        } catch (InvalidProtocolBufferException e) {
-            throw new CompletionException(e);
-        }
+    private static <T> T parse(Parser<T> parser, ByteString payload, boolean shared) throws IOException {
+        CodedInputStream in = payload.newCodedInput();
+        in.enableAliasing(shared);
+        T message = parser.parseFrom(in);
+        in.checkLastTagWas(0);
+        return message;
     }
 }

@@ -44,27 +44,17 @@ final class PeerConnection {
     }
 
     /**
-     * Checks that the expected node is at the other end. Blocks for at most a second.
+     * Exchanges the handshakes, and checks that the expected node is at the other end. Blocks for at most a second.
      *
-     * @throws IOException if the peer has a different id or does not reply; the connection is then closed
+     * @throws IOException if the peer is refused or does not reply; the connection is then closed
      */
-    void identify() throws IOException {
+    void identify(PeerAdmission admission) throws IOException {
         try {
-            var reply = call(FrameKind.IDENTIFY, new Frame.Payload.Bytes(ByteString.EMPTY));
-            checkIdentity(name, PeerTransport.await(reply, FrameSocket.CONNECT_TIMEOUT_MS));
+            var reply = call(FrameKind.IDENTIFY, admission.own().toPayload());
+            admission.checkReply(name, PeerTransport.await(reply, FrameSocket.CONNECT_TIMEOUT_MS));
         } catch (IOException e) {
             close(e);
             throw e;
-        }
-    }
-
-    /**
-     * Throws if a node has identified itself with an unexpected id. An address may be reassigned to another machine,
-     * and the acknowledgement of a node that is reached under two ids would count twice.
-     */
-    static void checkIdentity(String expected, ByteString found) throws IOException {
-        if (!found.toStringUtf8().equals(expected)) {
-            throw new IOException("the address belongs to node " + found.toStringUtf8());
         }
     }
 

@@ -9,6 +9,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Converts between node ids and Ratis' peer ids: node 3 is peer {@code n3}. */
 public final class PeerIds {
@@ -19,7 +20,26 @@ public final class PeerIds {
     }
 
     public static int nodeId(RaftPeerId peer) {
-        return Integer.parseInt(peer.toString().substring(1));
+        return parse(peer.toByteString());
+    }
+
+    /**
+     * Returns the node id in a peer id from the network, or 0 if the bytes are no peer id. Such bytes must not be
+     * passed to {@link RaftPeerId#valueOf}, which keeps every id for ever.
+     */
+    static int parse(ByteString peer) {
+        if (peer.size() < 2 || peer.byteAt(0) != 'n' || peer.byteAt(1) == '0') {
+            return 0;
+        }
+        long nodeId = 0;
+        for (int i = 1; i < peer.size(); i++) {
+            int digit = peer.byteAt(i) - '0';
+            nodeId = 10 * nodeId + digit;
+            if (digit < 0 || digit > 9 || nodeId > Integer.MAX_VALUE) {
+                return 0;
+            }
+        }
+        return (int) nodeId;
     }
 
     /**

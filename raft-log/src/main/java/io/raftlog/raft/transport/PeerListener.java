@@ -31,7 +31,14 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe.
  */
 final class PeerListener implements Closeable {
-    /** Handles incoming calls from other nodes. */
+    /** Admits or refuses new connections. */
+    @FunctionalInterface
+    interface Handshakes {
+        /** Performs the handshake, and returns the handler of the connection's calls. Throws to close it. */
+        Calls accept(FrameSocket socket) throws IOException;
+    }
+
+    /** Handles the incoming calls of one connection. */
     @FunctionalInterface
     interface Calls {
         /** Handles a call on the connection's reader thread, in order of arrival. Must not block. */
@@ -60,9 +67,9 @@ final class PeerListener implements Closeable {
     private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
 
     private final ServerSocket listener;
-    private final Calls calls;
+    private final Handshakes handshakes;
     private final NodeBudgets budgets;
-    /** The writer of each connection; {@link #UNIDENTIFIED} until its preamble was read. */
+    /** The writer of each connection; {@link #UNIDENTIFIED} until its handshake is complete. */
     private final Map<Socket, FrameWriter> connections = new ConcurrentHashMap<>();
 
     /** The connections that carry a stream instead of calls. */
@@ -71,13 +78,13 @@ final class PeerListener implements Closeable {
     private volatile boolean closed;
     private @Nullable Thread acceptor;
 
-    private PeerListener(ServerSocket listener, Calls calls, NodeBudgets budgets) {
+    private PeerListener(ServerSocket listener, Handshakes handshakes, NodeBudgets budgets) {
         this.budgets = budgets;
         this.listener = listener;
-        this.calls = calls;
+        this.handshakes = handshakes;
     }
 
-    static PeerListener open(InetSocketAddress address, Calls calls, NodeBudgets budgets) throws IOException {
+    static PeerListener open(InetSocketAddress address, Handshakes handshakes, NodeBudgets budgets) throws IOException {
         var listener = new ServerSocket();
         try {
             listener.setReuseAddress(true);
@@ -86,7 +93,7 @@ final class PeerListener implements Closeable {
             listener.close();
             throw new IOException("cannot listen on " + address + ": " + e.getMessage(), e);
         }
-        var peers = new PeerListener(listener, calls, budgets);
+        var peers = new PeerListener(listener, handshakes, budgets);
         peers.acceptor = DaemonThreads.start("raft-accept-" + address.getPort(), peers::accept);
         return peers;
     }
@@ -127,6 +134,7 @@ final class PeerListener implements Closeable {
             Preamble.check(new DataInputStream(socket.getInputStream()));
             socket.setSoTimeout(0);
             var frames = new FrameSocket(socket, budget);
+            Calls calls = handshakes.accept(frames);
             FrameWriter replies = frames.writer();
             connections.put(socket, replies);
             while (!closed && !socket.isClosed()) {
@@ -139,10 +147,10 @@ final class PeerListener implements Closeable {
                 if (request.kind() == FrameKind.STREAM) {
                     budget.takeLease().release();
                     streams.add(socket);
-                    serveStream(request, frames);
+                    serveStream(calls, request, frames);
                     return;
                 }
-                dispatch(request, replies, budget.takeLease());
+                dispatch(calls, request, replies, budget.takeLease());
             }
         } catch (IOException e) {
             if (!closed) {
@@ -157,7 +165,7 @@ final class PeerListener implements Closeable {
         }
     }
 
-    private void serveStream(Frame request, FrameSocket frames) throws IOException {
+    private static void serveStream(Calls calls, Frame request, FrameSocket frames) throws IOException {
         try {
             frames.setReadTimeout(STREAM_TIMEOUT);
             calls.serveStream(request.bytes(), frames);
@@ -167,7 +175,7 @@ final class PeerListener implements Closeable {
         }
     }
 
-    private void dispatch(Frame request, FrameWriter replies, Lease memory) {
+    private void dispatch(Calls calls, Frame request, FrameWriter replies, Lease memory) {
         CompletableFuture<Frame.Payload> reply;
         memory.pin();
         try {

@@ -1,9 +1,9 @@
 package io.raftlog.raft.transport;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.common.Futures;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteFailureException;
@@ -14,37 +14,49 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@link PeerPort} with frames.
  *
  * <pre>
  * call     CALL: name length (1 byte), method name, request ─►   ◄─ REPLY: response, or FAILED
- * stream   STREAM: method name ─►                                ◄─ REPLY: id of the node, or FAILED
+ * stream   STREAM: method name ─►                                ◄─ REPLY: empty, or FAILED
  *          MESSAGE ─►                                            ◄─ MESSAGE, or FAILED
  * </pre>
  *
  * <p>Thread-safe.
  */
 final class PeerMethods implements PeerPort {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerMethods.class);
     private static final Duration SENDER_KEEP_ALIVE = Duration.ofSeconds(5);
 
+    /** The most calls to one node that may wait to be sent. */
+    static final int MAX_QUEUED_CALLS = 4_096;
+
+    /** The size of the largest request, which bounds the memory that parsing it takes. */
+    private static final int MAX_REQUEST_BYTES = 2 << 20;
+
     private final Peers peers;
-    private final Map<String, Function<ByteString, CompletableFuture<Frame.Payload>>> calls = new ConcurrentHashMap<>();
+    private final PeerAdmission admission;
+    private final ThrottledLog failures = new ThrottledLog(LOG::warn);
+    private final Map<String, Calls<?, ?>> calls = new ConcurrentHashMap<>();
     private final Map<String, Streams<?, ?>> streams = new ConcurrentHashMap<>();
 
     /** A single-threaded executor for each destination node, because connecting and writing may block. */
-    private final Map<RaftPeerId, Executor> senders = new ConcurrentHashMap<>();
+    private final Map<RaftPeerId, ThreadPoolExecutor> senders = new ConcurrentHashMap<>();
 
-    PeerMethods(Peers peers) {
+    PeerMethods(Peers peers, PeerAdmission admission) {
+        this.admission = admission;
         this.peers = peers;
     }
 
@@ -61,40 +73,62 @@ final class PeerMethods implements PeerPort {
         var payload = new Frame.Payload.Bytes(ByteString.copyFrom(new byte[] {(byte) name.size()})
                 .concat(name)
                 .concat(encode(request)));
-        return CompletableFuture.supplyAsync(
-                        () -> peers.callMethod(node, payload), senders.computeIfAbsent(node, PeerMethods::newSender))
-                .thenCompose(reply -> reply)
+        ThreadPoolExecutor sender = senders.computeIfAbsent(node, PeerMethods::newSender);
+        var sent = new CompletableFuture<CompletableFuture<ByteString>>();
+        Runnable send = () -> sent.completeAsync(() -> peers.callMethod(node, payload), Runnable::run);
+        try {
+            sender.execute(send);
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(new IOException(
+                    "the call was not sent: " + MAX_QUEUED_CALLS + " calls to " + node + " are waiting"));
+        }
+        CompletableFuture<R> response = sent.thenCompose(reply -> reply)
                 .thenApply(reply -> parseUnchecked(method.responses(), reply))
                 .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        return response.whenComplete((result, failure) -> {
+            if (!sent.isDone()) {
+                sender.remove(send);
+            }
+        });
     }
 
-    private static Executor newSender(RaftPeerId node) {
+    private static ThreadPoolExecutor newSender(RaftPeerId node) {
         return new ThreadPoolExecutor(
                 0,
                 1,
                 SENDER_KEEP_ALIVE.toMillis(),
                 TimeUnit.MILLISECONDS,
-                new LinkedBlockingQueue<>(),
+                new LinkedBlockingQueue<>(MAX_QUEUED_CALLS),
                 DaemonThreads.named("raft-calls-to-" + node));
     }
 
     @Override
     public <Q extends MessageLite, R extends MessageLite> Registration serveCalls(
             Method<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
-        calls.put(
-                method.name(),
-                request -> handler.apply(parseUnchecked(method.requests(), request))
-                        .thenApply(response -> new Frame.Payload.Bytes(encode(response))));
+        calls.put(method.name(), new Calls<>(method, handler));
         return () -> calls.remove(method.name());
     }
 
     /** Handles the payload of a {@link FrameKind#CALL} frame. */
-    CompletableFuture<Frame.Payload> handleCall(ByteString payload) throws IOException {
+    CompletableFuture<Frame.Payload> handleCall(Handshake caller, ByteString payload) throws IOException {
         int nameEnd = payload.isEmpty() ? 1 : 1 + Byte.toUnsignedInt(payload.byteAt(0));
         if (nameEnd > payload.size()) {
             throw new IOException("malformed call: truncated method name");
         }
-        return handlerOf(calls, payload.substring(1, nameEnd)).apply(payload.substring(nameEnd));
+        Calls<?, ?> served = handlerOf(calls, payload.substring(1, nameEnd));
+        admit(caller, served.method());
+        return served.handle(payload.substring(nameEnd)).whenComplete((response, failure) -> {
+            if (failure != null) {
+                failures.log("the call " + served.method().name() + " of node " + caller.nodeId() + " failed: "
+                        + Futures.cause(failure));
+            }
+        });
+    }
+
+    private void admit(Handshake caller, Method<?, ?> method) throws IOException {
+        if (method.membersOnly()) {
+            admission.requireMember(caller);
+        }
     }
 
     @Override
@@ -104,9 +138,11 @@ final class PeerMethods implements PeerPort {
         FrameSocket socket = FrameSocket.connect(peers.addressOf(node));
         try {
             socket.setReadTimeout(readTimeout);
+            socket.write(new Frame(FrameKind.IDENTIFY, 0, admission.own().toPayload()));
+            admission.checkReply(node.toString(), read(socket, FrameKind.REPLY, node.toString()));
             socket.write(Frame.ofText(FrameKind.STREAM, 0, method.name()));
-            PeerConnection.checkIdentity(node.toString(), read(socket, FrameKind.REPLY, node.toString()));
-            return new SocketStream<>(socket, method.responses(), node.toString());
+            read(socket, FrameKind.REPLY, node.toString());
+            return new SocketStream<>(socket, method.responses(), Frame.MAX_PAYLOAD_BYTES, node.toString());
         } catch (IOException | RuntimeException e) {
             socket.close();
             throw e;
@@ -125,14 +161,16 @@ final class PeerMethods implements PeerPort {
     }
 
     /** Serves a connection that began with a {@link FrameKind#STREAM} frame, until the stream ends. */
-    void serveStream(RaftPeerId self, ByteString name, FrameSocket socket) throws IOException {
+    void serveStream(Handshake caller, ByteString name, FrameSocket socket) throws IOException {
         Streams<?, ?> served = handlerOf(streams, name);
+        admission.requireOther(caller);
+        admit(caller, served.method());
         served.open().add(socket);
         try {
             // Check again that the method is registered. A concurrent unregistration may not have seen this socket, and
             // would leave it open.
             handlerOf(streams, name);
-            socket.write(Frame.ofText(FrameKind.REPLY, 0, self.toString()));
+            socket.write(Frame.ofText(FrameKind.REPLY, 0, ""));
             served.serve(socket);
         } finally {
             served.open().remove(socket);
@@ -147,16 +185,27 @@ final class PeerMethods implements PeerPort {
         return handler;
     }
 
+    private record Calls<Q extends MessageLite, R extends MessageLite>(
+            Method<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
+        CompletableFuture<Frame.Payload> handle(ByteString bytes) throws IOException {
+            Q request = parse(method.requests(), bytes, MAX_REQUEST_BYTES);
+            // An exception of the handler fails the future.
+            return CompletableFuture.completedFuture(request)
+                    .thenCompose(handler)
+                    .thenApply(response -> new Frame.Payload.Bytes(encode(response)));
+        }
+    }
+
     /** The handler of a method and the streams that it is serving. */
     private record Streams<Q extends MessageLite, R extends MessageLite>(
             Method<Q, R> method, StreamHandler<Q, R> handler, Set<FrameSocket> open) {
         void serve(FrameSocket socket) throws IOException {
-            handler.serve(new SocketStream<>(socket, method.requests(), "the caller"));
+            handler.serve(new SocketStream<>(socket, method.requests(), MAX_REQUEST_BYTES, "the caller"));
         }
     }
 
-    private record SocketStream<S extends MessageLite, R>(FrameSocket socket, Parser<R> parser, String peer)
-            implements Stream<S, R> {
+    private record SocketStream<S extends MessageLite, R>(
+            FrameSocket socket, Parser<R> parser, int maxBytes, String peer) implements Stream<S, R> {
         @Override
         public void send(S message) throws IOException {
             socket.write(new Frame(FrameKind.MESSAGE, 0, new Frame.Payload.Bytes(encode(message))));
@@ -164,7 +213,7 @@ final class PeerMethods implements PeerPort {
 
         @Override
         public R receive() throws IOException {
-            return parse(parser, read(socket, FrameKind.MESSAGE, peer));
+            return parse(parser, read(socket, FrameKind.MESSAGE, peer), maxBytes);
         }
 
         @Override
@@ -188,14 +237,15 @@ final class PeerMethods implements PeerPort {
         return UnsafeByteOperations.unsafeWrap(message.toByteArray());
     }
 
-    private static <T> T parse(Parser<T> parser, ByteString bytes) throws InvalidProtocolBufferException {
+    private static <T> T parse(Parser<T> parser, ByteString bytes, int maxBytes) throws IOException {
+        RaftMessages.requireIn("the size of the message", bytes.size(), 0, maxBytes);
         return parser.parseFrom(bytes.toByteArray());
     }
 
     private static <T> T parseUnchecked(Parser<T> parser, ByteString bytes) {
         try {
-            return parse(parser, bytes);
-        } catch (InvalidProtocolBufferException e) {
+            return parse(parser, bytes, Frame.MAX_PAYLOAD_BYTES);
+        } catch (IOException e) {
             throw new CompletionException(e);
         }
     }

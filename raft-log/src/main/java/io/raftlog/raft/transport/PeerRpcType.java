@@ -2,6 +2,7 @@ package io.raftlog.raft.transport;
 
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.PeerRoutes;
+import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.OpeningGroups;
 import java.net.InetSocketAddress;
@@ -34,7 +35,8 @@ public final class PeerRpcType implements RpcType {
             ProposalHandler proposals,
             DurableVotes votes,
             OpeningGroups opening,
-            NewReplicaVotes newReplicas) {
+            NewReplicaVotes newReplicas,
+            ClusterNodes nodes) {
         private static final String KEY = Settings.class.getName();
 
         public Parameters asParameters() {

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -94,6 +95,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final DurableVotes votes;
     private final Peers peers;
     private final PeerMethods methods;
+    private final ThrottledLog invalidReplies = new ThrottledLog(LOG::warn);
     private final Map<RaftGroupId, HeartbeatRounds> rounds = new ConcurrentHashMap<>();
     private final Map<RaftGroupId, GrantedVotes> granted = new ConcurrentHashMap<>();
     private final CoalescedHeartbeats heartbeats = new CoalescedHeartbeats(this::sendHeartbeat);
@@ -113,8 +115,9 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.timeout = settings.timeout();
         this.heartbeatInterval = settings.heartbeatInterval();
         this.votes = settings.votes();
-        this.peers = new Peers(settings.routes());
-        this.methods = new PeerMethods(peers);
+        var admission = new PeerAdmission(settings.nodes(), server);
+        this.peers = new Peers(settings.routes(), admission);
+        this.methods = new PeerMethods(peers, admission);
         var number = new AtomicInteger();
         // The threads are named like Ratis' own: RatisErrors uses the name to find out which server in this process has
         // logged an error. The server's id is read lazily, because Ratis assigns it only after creating the transport.
@@ -127,6 +130,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
                 task -> DaemonThreads.create(server.getId() + "@peer-calls-" + number.incrementAndGet(), task));
         this.calls = new PeerCalls(
                 server,
+                admission,
                 settings.proposals(),
                 votes,
                 methods,
@@ -190,12 +194,22 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     @Override
     public CompletableFuture<AppendEntriesReplyProto> appendEntriesAsync(AppendEntriesRequestProto request) {
-        return call(FrameKind.APPEND, request.getServerRequest(), request, AppendEntriesReplyProto.parser());
+        return call(
+                FrameKind.APPEND,
+                request.getServerRequest(),
+                request,
+                AppendEntriesReplyProto.parser(),
+                RaftMessages::checkReply);
     }
 
     @Override
     public CompletableFuture<ReadIndexReplyProto> readIndexAsync(ReadIndexRequestProto request) {
-        return call(FrameKind.READ_INDEX, request.getServerRequest(), request, ReadIndexReplyProto.parser());
+        return call(
+                FrameKind.READ_INDEX,
+                request.getServerRequest(),
+                request,
+                ReadIndexReplyProto.parser(),
+                (sent, reply) -> {});
     }
 
     @Override
@@ -223,20 +237,33 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     }
 
     private RequestVoteReplyProto sendVoteRequest(RequestVoteRequestProto request) throws IOException {
-        return await(call(FrameKind.VOTE, request.getServerRequest(), request, RequestVoteReplyProto.parser()));
+        return await(call(
+                FrameKind.VOTE,
+                request.getServerRequest(),
+                request,
+                RequestVoteReplyProto.parser(),
+                RaftMessages::checkReply));
     }
 
     @Override
     public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request) throws IOException {
         return await(call(
-                FrameKind.INSTALL_SNAPSHOT, request.getServerRequest(), request, InstallSnapshotReplyProto.parser()));
+                FrameKind.INSTALL_SNAPSHOT,
+                request.getServerRequest(),
+                request,
+                InstallSnapshotReplyProto.parser(),
+                RaftMessages::checkReply));
     }
 
     @Override
     public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto request)
             throws IOException {
         return await(call(
-                FrameKind.START_ELECTION, request.getServerRequest(), request, StartLeaderElectionReplyProto.parser()));
+                FrameKind.START_ELECTION,
+                request.getServerRequest(),
+                request,
+                StartLeaderElectionReplyProto.parser(),
+                (sent, reply) -> {}));
     }
 
     /**
@@ -347,10 +374,25 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
                 peers.call(peer.getId(), FrameKind.PROBE, new Frame.Payload.Bytes(GroupPresence.request(groupId)))));
     }
 
-    private <T> CompletableFuture<T> call(
-            FrameKind kind, RaftRpcRequestProto envelope, MessageLite request, Parser<T> parser) {
+    @FunctionalInterface
+    private interface ReplyCheck<Q, R> {
+        void check(Q request, R reply) throws IOException;
+    }
+
+    /** Sends a request. An invalid reply fails the call, as if the reply was lost. */
+    private <Q extends MessageLite, R> CompletableFuture<R> call(
+            FrameKind kind, RaftRpcRequestProto envelope, Q request, Parser<R> parser, ReplyCheck<Q, R> check) {
         RaftPeerId to = RaftPeerId.valueOf(envelope.getReplyId());
-        return peers.call(to, kind, Frame.Payload.of(request)).thenApply(bytes -> PeerCalls.parse(parser, bytes));
+        return peers.call(to, kind, Frame.Payload.of(request)).thenApply(bytes -> {
+            try {
+                R reply = PeerCalls.parse(parser, bytes);
+                check.check(request, reply);
+                return reply;
+            } catch (IOException e) {
+                invalidReplies.log("ignoring an invalid reply of " + to + " to " + kind + ": " + e.getMessage());
+                throw new CompletionException(e);
+            }
+        });
     }
 
     private <T> T await(CompletableFuture<T> reply) throws IOException {

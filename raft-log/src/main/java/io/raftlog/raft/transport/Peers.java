@@ -32,6 +32,7 @@ final class Peers {
     private static final long CONNECT_ATTEMPT_TIMEOUT_MS = 2 * FrameSocket.CONNECT_TIMEOUT_MS;
 
     private final PeerRoutes routes;
+    private final PeerAdmission admission;
 
     /** The connections for Raft's messages. */
     private final Map<RaftPeerId, Peer> peers = new ConcurrentHashMap<>();
@@ -46,7 +47,8 @@ final class Peers {
 
     private volatile boolean closed;
 
-    Peers(PeerRoutes routes) {
+    Peers(PeerRoutes routes, PeerAdmission admission) {
+        this.admission = admission;
         this.routes = routes;
     }
 
@@ -109,10 +111,10 @@ final class Peers {
     }
 
     /** Probes on a separate connection, so that the groups keep using the current one. */
-    private static boolean responds(RaftPeerId id, InetSocketAddress address) {
+    private boolean responds(RaftPeerId id, InetSocketAddress address) {
         try {
             PeerConnection probe = PeerConnection.to(address, id.toString());
-            probe.identify();
+            probe.identify(admission);
             probe.close(new IOException("the probe is done"));
             return true;
         } catch (IOException e) {
@@ -238,7 +240,7 @@ final class Peers {
         private void connect(CompletableFuture<PeerConnection> result) {
             try {
                 PeerConnection next = PeerConnection.to(address, id.toString());
-                next.identify();
+                next.identify(admission);
                 connection = next;
                 if (closed || ended) {
                     close("the connection is no longer needed");

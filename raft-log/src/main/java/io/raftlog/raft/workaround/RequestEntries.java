@@ -6,7 +6,7 @@ import org.apache.ratis.util.DataQueue;
 import org.apache.ratis.util.SizeInBytes;
 
 /**
- * Buffers the entries of one AppendEntries request: up to 2 MiB in total, or a single larger entry.
+ * Buffers the entries of one AppendEntries request: up to 1,024 entries of 2 MiB in total, or a single larger entry.
  *
  * <p>Ratis 3.3.0 uses the same limit for the size of an entry and of a request. With that limit sized for the largest
  * record batch, a lagging follower would get requests of 16 MiB, and the heartbeats of other groups would wait behind
@@ -17,9 +17,16 @@ import org.apache.ratis.util.SizeInBytes;
 public final class RequestEntries extends DataQueue<EntryWithData> {
     public static final int MAX_BYTES = 2 << 20;
 
+    /** Keeps a request below the number of protobuf fields that a follower accepts. */
+    public static final int MAX_ENTRIES = 1_024;
+
     RequestEntries(Object appender) {
         // Cap an entry's size at the limit, so that an oversized entry still fits into an empty request.
-        super(appender, SizeInBytes.valueOf(MAX_BYTES), 0, entry -> Math.min(MAX_BYTES, entry.getSerializedSize()));
+        super(
+                appender,
+                SizeInBytes.valueOf(MAX_BYTES),
+                MAX_ENTRIES,
+                entry -> Math.min(MAX_BYTES, entry.getSerializedSize()));
     }
 
     /** Replaces the appender's buffer. Must be called before the appender starts. */

@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -183,6 +185,55 @@ class RaftHostTest {
                     .withCauseInstanceOf(IOException.class)
                     .withMessageContaining("an earlier attempt may have been appended");
         }
+    }
+
+    @Slow("forwards two thousand proposals")
+    @Test
+    void forwardedProposalsWaitWithoutAThreadEachAndTheExcessIsNeverApplied() throws Exception {
+        List<RaftMember> nodes = LoopbackMembers.of(2);
+        List<RaftMember> alone = nodes.subList(0, 1);
+        Set<Integer> applied = ConcurrentHashMap.newKeySet();
+        ReplicatedStateMachine machine = (position, command) -> {
+            applied.add(command.getInt(command.position()));
+            return ByteBuffer.allocate(0);
+        };
+        try (RaftHost leader = start(nodes.get(0), NEVER, groupId -> machine);
+                RaftHost sender = start(nodes.get(1))) {
+            leader.addGroup(GROUP, alone);
+            assertThat(sender.submit(GROUP, alone, ByteBuffer.allocate(4).putInt(0, -1), DEADLINE))
+                    .succeedsWithin(DEADLINE);
+            List<CompletableFuture<ByteBuffer>> results = new ArrayList<>();
+            int small = 2_000;
+
+            // Ratis appends under this lock. The large commands exceed the byte limit of the sender's queue.
+            synchronized (leader.raftServer().getDivision(RaftGroupId.valueOf(GROUP))) {
+                for (int i = 0; i < small + 20; i++) {
+                    ByteBuffer command =
+                            ByteBuffer.allocate(i < small ? 4 : 1 << 20).putInt(0, i);
+                    results.add(sender.submit(GROUP, alone, command, DEADLINE.multipliedBy(2)));
+                }
+                await().until(() -> threadsAppending() > 0);
+                // The probe is handled after the proposals that were sent before it.
+                sender.peers().probe(GROUP, nodes.get(0));
+                assertThat(threadsAppending()).isEqualTo(1);
+            }
+
+            int accepted = small + 15;
+            results.subList(0, accepted).forEach(result -> assertThat(result).succeedsWithin(DEADLINE));
+            results.subList(accepted, results.size())
+                    .forEach(result -> assertThat(result)
+                            .failsWithin(DEADLINE)
+                            .withThrowableThat()
+                            .withCauseInstanceOf(ProposalRejectedException.class));
+            assertThat(applied).hasSize(1 + accepted).allMatch(number -> number < accepted);
+        }
+    }
+
+    private static long threadsAppending() {
+        return Thread.getAllStackTraces().values().stream()
+                .filter(stack -> Arrays.stream(stack)
+                        .anyMatch(frame -> frame.getMethodName().equals("appendTransaction")))
+                .count();
     }
 
     private static CompletableFuture<ByteBuffer> submit(RaftHost host, List<RaftMember> members, int bytes) {

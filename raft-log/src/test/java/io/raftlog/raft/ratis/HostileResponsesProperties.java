@@ -40,7 +40,7 @@ class HostileResponsesProperties {
     Arbitrary<byte[]> responses() {
         return Garbled.of(Arbitraries.of(
                         new ProposalResponse.Applied(ByteBuffer.wrap(new byte[] {1, 2, 3})),
-                        new ProposalResponse.Rejected(),
+                        new ProposalResponse.Rejected("overloaded"),
                         new ProposalResponse.NotLeader(2, "10.0.0.4:9401"),
                         new ProposalResponse.NotLeader(0, ""))
                 .map(response -> response.encode().toByteArray()));

@@ -10,21 +10,19 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
-import net.jqwik.api.constraints.AlphaChars;
-import net.jqwik.api.constraints.NotEmpty;
+import net.jqwik.api.constraints.Positive;
 import net.jqwik.api.constraints.Size;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 class CoalescedHeartbeatProperties {
     @Property
-    void aHeartbeatIsReadAsItWasWritten(
-            @ForAll @AlphaChars @NotEmpty String leader, @ForAll @Size(max = 20) List<Long> terms) throws IOException {
+    void aHeartbeatIsReadAsItWasWritten(@ForAll @Positive int leader, @ForAll @Size(max = 20) List<Long> terms)
+            throws IOException {
         List<Led> groups = IntStream.range(0, terms.size())
                 .mapToObj(i -> new Led(RaftGroupId.valueOf(new UUID(17, i + 1L)), terms.get(i)))
                 .toList();
-        var heartbeat = new CoalescedHeartbeat(RaftPeerId.valueOf(leader), groups);
+        var heartbeat = new CoalescedHeartbeat(PeerIds.of(leader), groups);
 
         assertThat(CoalescedHeartbeat.read(heartbeat.toBytes())).isEqualTo(heartbeat);
     }

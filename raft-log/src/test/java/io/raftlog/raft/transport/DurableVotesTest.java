@@ -44,6 +44,7 @@ class DurableVotesTest {
 
     private final List<String> events = new ArrayList<>();
     private boolean confirmed = true;
+    private RaftPeerId id = FakeServer.ID;
     private final DurableVotes votes = (group, term, votedFor) -> {
         events.add("confirm " + votedFor + " in " + term + " of " + group.getUuid());
         return confirmed;
@@ -51,7 +52,9 @@ class DurableVotesTest {
     private final RaftServer server = (RaftServer) Proxy.newProxyInstance(
             RaftServer.class.getClassLoader(), new Class<?>[] {RaftServer.class}, (proxy, method, args) -> {
                 if (method.getName().equals("getId")) {
-                    return RaftPeerId.valueOf("n1");
+                    return id;
+                } else if (method.getName().equals("getDivision")) {
+                    return FakeServer.division(7, false, false);
                 }
                 events.add(method.getName());
                 return GRANTED;
@@ -59,7 +62,9 @@ class DurableVotesTest {
 
     @Test
     void aVoteIsSentOnceItIsDurable() throws Exception {
-        calls(votes).handle(FrameKind.VOTE, REQUEST.toByteString()).thenRun(() -> events.add("replied"));
+        calls(votes)
+                .handle(FakeServer.CALLER, FrameKind.VOTE, REQUEST.toByteString())
+                .thenRun(() -> events.add("replied"));
 
         assertThat(events).containsExactly("requestVote", CONFIRMATION, "replied");
     }
@@ -91,11 +96,13 @@ class DurableVotesTest {
             throw new IOException("the disk is gone");
         });
 
-        assertThat(calls.handle(FrameKind.VOTE, REQUEST.toByteString())).isCompletedExceptionally();
+        assertThat(calls.handle(FakeServer.CALLER, FrameKind.VOTE, REQUEST.toByteString()))
+                .isCompletedExceptionally();
     }
 
     @Test
     void aCandidateHasVotedForItself() throws Exception {
+        id = RaftPeerId.valueOf("n1");
         try (var transport = transport()) {
             confirmed = false;
             assertThatThrownBy(() -> transport.requestVote(REQUEST))
@@ -119,27 +126,21 @@ class DurableVotesTest {
                 PeerRoutes.DIRECT,
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(1),
-                payload -> new CompletableFuture<>(),
+                (nodeId, payload) -> new CompletableFuture<>(),
                 votes,
                 new OpeningGroups(),
-                new NewReplicaVotes());
+                new NewReplicaVotes(),
+                FakeServer.CLUSTER);
         return new PeerTransport(new PeerRpcType(), settings, server);
     }
 
     private PeerCalls calls(DurableVotes deciding) {
-        return new PeerCalls(
-                server,
-                payload -> new CompletableFuture<>(),
-                deciding,
-                new PeerMethods(new Peers(PeerRoutes.DIRECT)),
-                new OpeningGroups(),
-                new NewReplicaVotes(),
-                Runnable::run);
+        return FakeServer.calls(server, deciding, new OpeningGroups(), Runnable::run);
     }
 
     private RequestVoteReplyProto replyTo(RequestVoteRequestProto request) throws Exception {
         return (RequestVoteReplyProto) ((Frame.Payload.Message) calls(votes)
-                        .handle(FrameKind.VOTE, request.toByteString())
+                        .handle(FakeServer.CALLER, FrameKind.VOTE, request.toByteString())
                         .join())
                 .message();
     }

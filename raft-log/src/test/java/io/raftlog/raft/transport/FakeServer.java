@@ -1,19 +1,27 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.model.PeerRoutes;
+import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.workaround.NewReplicaVotes;
+import io.raftlog.raft.workaround.OpeningGroups;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.ProtoUtils;
 
 /** A Raft server with only the parts that an append or a snapshot installation needs. */
 final class FakeServer {
@@ -32,7 +40,37 @@ final class FakeServer {
     /** The leader of every group in which this server's replica is not a candidate. */
     static final RaftPeerId LEADER = RaftPeerId.valueOf("n1");
 
+    /** The id of this server. */
+    static final RaftPeerId ID = RaftPeerId.valueOf("n2");
+
+    static final ClusterNodes CLUSTER = ClusterNodes.any("test");
+
+    /** The handshake of {@link #LEADER}. */
+    static final Handshake CALLER = new Handshake("test", 1, 0);
+
     private FakeServer() {}
+
+    /** The envelope of a request from {@link #LEADER} to this server. */
+    static RaftRpcRequestProto.Builder envelope(RaftGroupId group) {
+        return RaftRpcRequestProto.newBuilder()
+                .setRequestorId(LEADER.toByteString())
+                .setReplyId(ID.toByteString())
+                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group));
+    }
+
+    /** Dispatches calls to a server that handles no proposals and no methods. */
+    static PeerCalls calls(RaftServer server, DurableVotes votes, OpeningGroups opening, Executor executor) {
+        var admission = new PeerAdmission(CLUSTER, server);
+        return new PeerCalls(
+                server,
+                admission,
+                (nodeId, payload) -> new CompletableFuture<>(),
+                votes,
+                new PeerMethods(new Peers(PeerRoutes.DIRECT, admission), admission),
+                opening,
+                new NewReplicaVotes(),
+                executor);
+    }
 
     /**
      * @param members the configuration of every group
@@ -46,6 +84,7 @@ final class FakeServer {
                         RaftServer.Division.class,
                         (division, called, none) -> called.getName().equals("getInfo") ? info : members);
             }
+            case "getId" -> ID;
             case "installSnapshot" -> installing.install((InstallSnapshotRequestProto) args[0]);
             default -> throw new UnsupportedOperationException(method.getName());
         });
@@ -61,14 +100,22 @@ final class FakeServer {
         return proxy(RaftServer.class, (proxy, method, args) -> switch (method.getName()) {
             case "getDivision" ->
                 division(term, candidate.test((RaftGroupId) args[0]), closing.test((RaftGroupId) args[0]));
+            case "getId" -> ID;
             case "appendEntriesAsync" -> appending.append((AppendEntriesRequestProto) args[0]);
             default -> throw new UnsupportedOperationException(method.getName());
         });
     }
 
-    private static RaftServer.Division division(long term, boolean candidate, boolean closing) {
+    static RaftServer.Division division(long term, boolean candidate, boolean closing) {
         DivisionInfo info = info(term, candidate, closing);
-        return proxy(RaftServer.Division.class, (proxy, method, args) -> info);
+        return proxy(
+                RaftServer.Division.class,
+                (proxy, method, args) -> method.getName().equals("getStateMachine") ? new AnyEntries() : info);
+    }
+
+    private static final class AnyEntries extends BaseStateMachine implements AppendValidator {
+        @Override
+        public void validate(AppendEntriesRequestProto request) {}
     }
 
     private static DivisionInfo info(long term, boolean candidate, boolean closing) {

@@ -3,8 +3,6 @@ package io.raftlog.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftlog.model.PeerRoutes;
-import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.OpeningGroups;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -29,26 +27,21 @@ class OpeningGroupsTest {
     private static final RaftGroupId OTHER = RaftGroupId.valueOf(new UUID(17, 43));
 
     private final List<RaftGroupId> forwarded = new ArrayList<>();
-    private final RaftServer server = FakeServer.of(0, group -> false, group -> false, append -> {
+    private final RaftServer server = FakeServer.of(1, group -> false, group -> false, append -> {
         forwarded.add(ProtoUtils.toRaftGroupId(append.getServerRequest().getRaftGroupId()));
         return CompletableFuture.completedFuture(AppendEntriesReplyProto.getDefaultInstance());
     });
     private final OpeningGroups opening = new OpeningGroups();
-    private final PeerCalls calls = new PeerCalls(
-            server,
-            payload -> new CompletableFuture<>(),
-            (group, term, votedFor) -> true,
-            new PeerMethods(new Peers(PeerRoutes.DIRECT)),
-            opening,
-            new NewReplicaVotes(),
-            Runnable::run);
+    private final PeerCalls calls = FakeServer.calls(server, (group, term, votedFor) -> true, opening, Runnable::run);
 
     @Test
     void callsForAGroupThatIsBeingOpenedAreRejected() throws Exception {
         opening.begin(GROUP);
 
-        assertThatThrownBy(() -> calls.handle(FrameKind.APPEND, append(GROUP))).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> calls.handle(FakeServer.CALLER, FrameKind.APPEND, append(GROUP)))
+                .isInstanceOf(IOException.class);
         assertThat(calls.handle(
+                        FakeServer.CALLER,
                         FrameKind.VOTE,
                         RequestVoteRequestProto.newBuilder()
                                 .setServerRequest(to(GROUP))
@@ -56,6 +49,7 @@ class OpeningGroupsTest {
                                 .toByteString()))
                 .isCompletedExceptionally();
         assertThat(calls.handle(
+                        FakeServer.CALLER,
                         FrameKind.START_ELECTION,
                         StartLeaderElectionRequestProto.newBuilder()
                                 .setServerRequest(to(GROUP))
@@ -63,6 +57,7 @@ class OpeningGroupsTest {
                                 .toByteString()))
                 .isCompletedExceptionally();
         assertThat(calls.handle(
+                        FakeServer.CALLER,
                         FrameKind.INSTALL_SNAPSHOT,
                         InstallSnapshotRequestProto.newBuilder()
                                 .setServerRequest(to(GROUP))
@@ -75,15 +70,16 @@ class OpeningGroupsTest {
     @Test
     void callsForOpenGroupsAreAccepted() throws Exception {
         opening.begin(GROUP);
-        calls.handle(FrameKind.APPEND, append(OTHER));
+        calls.handle(FakeServer.CALLER, FrameKind.APPEND, append(OTHER));
         opening.end(GROUP);
-        calls.handle(FrameKind.APPEND, append(GROUP));
+        calls.handle(FakeServer.CALLER, FrameKind.APPEND, append(GROUP));
 
         assertThat(forwarded).containsExactly(OTHER, GROUP);
     }
 
     private static ByteString append(RaftGroupId group) {
         return AppendEntriesRequestProto.newBuilder()
+                .setLeaderTerm(1)
                 .setServerRequest(to(group))
                 .build()
                 .toByteString();

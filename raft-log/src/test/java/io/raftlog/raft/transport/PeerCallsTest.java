@@ -3,8 +3,6 @@ package io.raftlog.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftlog.model.PeerRoutes;
-import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.OpeningGroups;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -27,7 +25,6 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -56,14 +53,8 @@ class PeerCallsTest {
     private final CountDownLatch begun = new CountDownLatch(1);
     private final CountDownLatch electionStops = new CountDownLatch(1);
     private final RaftServer server = FakeServer.of(TERM, candidates::contains, closing::contains, this::append);
-    private final PeerCalls calls = new PeerCalls(
-            server,
-            payload -> new CompletableFuture<>(),
-            (voting, term, votedFor) -> true,
-            new PeerMethods(new Peers(PeerRoutes.DIRECT)),
-            new OpeningGroups(),
-            new NewReplicaVotes(),
-            threads);
+    private final PeerCalls calls =
+            FakeServer.calls(server, (voting, term, votedFor) -> true, new OpeningGroups(), threads);
 
     @AfterEach
     void stop() {
@@ -77,14 +68,16 @@ class PeerCallsTest {
         ByteString header = ByteString.copyFromUtf8("header");
         byte[] message = append(RaftGroupId.randomId(), 1).toBuilder()
                 .addEntries(LogEntryProto.newBuilder()
+                        .setTerm(TERM)
                         .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
+                                .setClientId(ByteString.copyFrom(new byte[16]))
                                 .setLogData(header)
                                 .setStateMachineEntry(StateMachineEntryProto.newBuilder()
                                         .setStateMachineData(ByteString.copyFrom(new byte[1000])))))
                 .build()
                 .toByteArray();
 
-        calls.handle(FrameKind.APPEND, UnsafeByteOperations.unsafeWrap(message));
+        calls.handle(FakeServer.CALLER, FrameKind.APPEND, UnsafeByteOperations.unsafeWrap(message));
         Arrays.fill(message, (byte) 0);
 
         assertThat(appended.get(0).getEntries(0).getStateMachineLogEntry().getLogData())
@@ -141,23 +134,21 @@ class PeerCallsTest {
     void anAppendOfANewTermIsNotHandledOnTheReadingThread() throws Exception {
         Set<Thread> handled = ConcurrentHashMap.newKeySet();
         RaftGroupId group = RaftGroupId.randomId();
-        var recording = new PeerCalls(
+        var recording = FakeServer.calls(
                 server,
-                payload -> new CompletableFuture<>(),
                 (voting, term, votedFor) -> true,
-                new PeerMethods(new Peers(PeerRoutes.DIRECT)),
                 new OpeningGroups(),
-                new NewReplicaVotes(),
                 task -> threads.execute(() -> {
                     handled.add(Thread.currentThread());
                     task.run();
                 }));
 
-        recording.handle(FrameKind.APPEND, append(group, 1).toByteString());
+        recording.handle(FakeServer.CALLER, FrameKind.APPEND, append(group, 1).toByteString());
         assertThat(handled).isEmpty();
 
         var newer = append(group, 2).toBuilder().setLeaderTerm(TERM + 1).build();
-        assertThat(recording.handle(FrameKind.APPEND, newer.toByteString())).succeedsWithin(DEADLINE);
+        assertThat(recording.handle(FakeServer.CALLER, FrameKind.APPEND, newer.toByteString()))
+                .succeedsWithin(DEADLINE);
         assertThat(handled).isNotEmpty();
     }
 
@@ -168,9 +159,9 @@ class PeerCallsTest {
         PeerCalls installing = installing(tasks::add);
         RaftGroupId group = RaftGroupId.randomId();
 
-        installing.handle(FrameKind.INSTALL_SNAPSHOT, install(group, 1));
-        installing.handle(FrameKind.INSTALL_SNAPSHOT, install(group, 2));
-        installing.handle(FrameKind.INSTALL_SNAPSHOT, install(RaftGroupId.randomId(), 3));
+        installing.handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, install(group, 1));
+        installing.handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, install(group, 2));
+        installing.handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, install(RaftGroupId.randomId(), 3));
 
         assertThat(tasks).hasSize(2);
         while (!tasks.isEmpty()) {
@@ -185,7 +176,8 @@ class PeerCallsTest {
         RaftGroupId group = RaftGroupId.randomId();
         closing.add(group);
 
-        CompletableFuture<?> refused = installing(Runnable::run).handle(FrameKind.INSTALL_SNAPSHOT, install(group, 1));
+        CompletableFuture<?> refused =
+                installing(Runnable::run).handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, install(group, 1));
 
         assertThat(refused)
                 .failsWithin(DEADLINE)
@@ -195,24 +187,21 @@ class PeerCallsTest {
     }
 
     private PeerCalls installing(Executor executor) {
-        return new PeerCalls(
+        return FakeServer.calls(
                 FakeServer.of(LogProtoUtils.toRaftConfiguration(CONFIGURATION), closing::contains, request -> {
                     installed.add(request.getServerRequest().getCallId());
                     return InstallSnapshotReplyProto.getDefaultInstance();
                 }),
-                payload -> new CompletableFuture<>(),
                 (voting, term, votedFor) -> true,
-                new PeerMethods(new Peers(PeerRoutes.DIRECT)),
                 new OpeningGroups(),
-                new NewReplicaVotes(),
                 executor);
     }
 
     private static ByteString install(RaftGroupId group, long callId) {
         return InstallSnapshotRequestProto.newBuilder()
-                .setServerRequest(RaftRpcRequestProto.newBuilder()
-                        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group))
-                        .setCallId(callId))
+                .setServerRequest(FakeServer.envelope(group).setCallId(callId))
+                .setLeaderTerm(TERM)
+                .setNotification(InstallSnapshotRequestProto.NotificationProto.getDefaultInstance())
                 .setLastRaftConfigurationLogEntryProto(CONFIGURATION)
                 .build()
                 .toByteString();
@@ -229,14 +218,12 @@ class PeerCallsTest {
     }
 
     private CompletableFuture<?> handle(AppendEntriesRequestProto append) throws Exception {
-        return calls.handle(FrameKind.APPEND, append.toByteString());
+        return calls.handle(FakeServer.CALLER, FrameKind.APPEND, append.toByteString());
     }
 
     private static AppendEntriesRequestProto append(RaftGroupId group, long call) {
         return AppendEntriesRequestProto.newBuilder()
-                .setServerRequest(RaftRpcRequestProto.newBuilder()
-                        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group))
-                        .setCallId(call))
+                .setServerRequest(FakeServer.envelope(group).setCallId(call))
                 .setLeaderTerm(TERM)
                 .build();
     }

@@ -251,7 +251,7 @@ class PeerConnectionTest {
 
     private PeerListener listen(PeerListener.Calls calls) throws IOException {
         var listener = PeerListener.open(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), calls, NodeBudgets.ofHeap());
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), socket -> calls, NodeBudgets.ofHeap());
         opened.add(listener);
         return listener;
     }

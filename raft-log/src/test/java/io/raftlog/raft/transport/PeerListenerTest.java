@@ -159,7 +159,8 @@ class PeerListenerTest {
     }
 
     private PeerListener listen(PeerListener.Calls calls) throws IOException {
-        var listener = PeerListener.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), calls, budgets);
+        var listener =
+                PeerListener.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), socket -> calls, budgets);
         opened.add(listener);
         return listener;
     }

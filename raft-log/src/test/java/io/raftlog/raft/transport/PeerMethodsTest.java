@@ -1,8 +1,12 @@
 package io.raftlog.raft.transport;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.BytesValue;
 import com.google.protobuf.StringValue;
 import io.raftlog.model.NodeAddress;
@@ -23,11 +27,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Tests calls and streams between two nodes over real connections. */
 class PeerMethodsTest {
@@ -94,6 +100,47 @@ class PeerMethodsTest {
         }
     }
 
+    @Test
+    void callsWaitInABoundedQueueAndLeaveItWhenTheyTimeOut() throws IOException {
+        // The sending thread waits for the handshake of the frozen node.
+        try (var frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port.addNode(member(2, frozen.getLocalPort()));
+            for (int round = 0; round < 3; round++) {
+                List<CompletableFuture<?>> expired = new ArrayList<>();
+                for (int i = 0; i < PeerMethods.MAX_QUEUED_CALLS / 2; i++) {
+                    expired.add(port.call(2, ECHO, StringValue.of("late"), Duration.ZERO));
+                }
+                expired.forEach(call -> assertThat(call)
+                        .failsWithin(DEADLINE)
+                        .withThrowableThat()
+                        .withMessageNotContaining("not sent"));
+            }
+
+            await().pollDelay(Duration.ZERO)
+                    .until(() -> IntStream.rangeClosed(0, PeerMethods.MAX_QUEUED_CALLS + 1)
+                            .mapToObj(i -> echo("waiting")
+                                    .handle((reply, failure) -> String.valueOf(failure))
+                                    .getNow(""))
+                            .anyMatch(failure -> failure.contains("not sent")));
+        }
+    }
+
+    @Test
+    void aHandlerThatThrowsFailsItsCallAndIsLogged() {
+        var log = new ListAppender<ILoggingEvent>();
+        log.start();
+        var logger = (Logger) LoggerFactory.getLogger(PeerMethods.class);
+        logger.addAppender(log);
+        remote.port().serveCalls(ECHO, request -> {
+            throw new IllegalArgumentException("no such group");
+        });
+
+        assertThat(echo("hello")).failsWithin(DEADLINE);
+
+        logger.detachAppender(log);
+        assertThat(log.list).singleElement().asString().contains("WARN", "echo of node 1", "no such group");
+    }
+
     /** A heartbeat queued behind a large append could be late enough for the node to be suspected. */
     @Test
     void raftsMessagesCallsAndStreamsUseSeparateConnections() throws IOException {
@@ -131,7 +178,8 @@ class PeerMethodsTest {
         Preamble.check(in);
         Frame frame = Frame.readFrom(in);
         if (frame.kind() == FrameKind.IDENTIFY) {
-            new FrameSocket(connection).write(Frame.ofText(FrameKind.REPLY, frame.call(), "n2"));
+            new FrameSocket(connection)
+                    .write(new Frame(FrameKind.REPLY, frame.call(), new Handshake("test", 2, 0).toPayload()));
             frame = Frame.readFrom(in);
         }
         return frame.kind();

@@ -23,9 +23,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -69,6 +71,23 @@ class PeerTransportTest {
                     .hasMessageEndingWith("the address belongs to node n3");
 
             assertThat(thread).isNotDone();
+        }
+    }
+
+    /** Ratis would adopt the term of the reply. */
+    @Test
+    void aReplyWithATermBeyondTheLeaderEpochsFailsTheCall() throws Exception {
+        try (PeerTransport remote = transportOf("n2", new CompletableFuture<>());
+                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
+            remote.start();
+            local.addRaftPeers(List.of(n2At(remote.getInetSocketAddress())));
+            RequestVoteRequestProto request = voteOfN2().toBuilder()
+                    .setCandidateLastEntry(TermIndexProto.newBuilder().setTerm(Integer.MAX_VALUE))
+                    .build();
+
+            assertThatThrownBy(() -> local.requestVote(request))
+                    .isInstanceOf(InvalidMessageException.class)
+                    .hasMessageContaining("the term is 2147483648");
         }
     }
 
@@ -139,8 +158,9 @@ class PeerTransportTest {
         var in = new DataInputStream(connection.getInputStream());
         var writer = new FrameWriter(connection.getOutputStream(), failure -> {});
         Preamble.check(in);
-        for (ByteString reply : List.of(ByteString.copyFromUtf8("n2"), ByteString.EMPTY)) {
-            writer.write(new Frame(FrameKind.REPLY, Frame.readFrom(in).call(), new Frame.Payload.Bytes(reply)));
+        for (Frame.Payload reply :
+                List.of(new Handshake("test", 2, 0).toPayload(), new Frame.Payload.Bytes(ByteString.EMPTY))) {
+            writer.write(new Frame(FrameKind.REPLY, Frame.readFrom(in).call(), reply));
         }
     }
 
@@ -172,10 +192,11 @@ class PeerTransportTest {
                 PeerRoutes.DIRECT,
                 Duration.ofSeconds(10),
                 Duration.ofSeconds(10),
-                payload -> new CompletableFuture<>(),
+                (nodeId, payload) -> new CompletableFuture<>(),
                 (group, term, votedFor) -> true,
                 new OpeningGroups(),
-                new NewReplicaVotes());
+                new NewReplicaVotes(),
+                FakeServer.CLUSTER);
         return new PeerTransport(new PeerRpcType(), settings, server);
     }
 
@@ -188,8 +209,15 @@ class PeerTransportTest {
                     case "getId" -> id.get();
                     case "requestVote" -> {
                         votedOn.complete(Thread.currentThread().getName());
-                        yield RequestVoteReplyProto.getDefaultInstance();
+                        // The voter is one term ahead of the candidate's last entry, which lets a test choose it.
+                        var request = (RequestVoteRequestProto) args[0];
+                        yield RequestVoteReplyProto.newBuilder()
+                                .setServerReply(RaftRpcReplyProto.newBuilder()
+                                        .setReplyId(request.getServerRequest().getReplyId()))
+                                .setTerm(request.getCandidateLastEntry().getTerm() + 1)
+                                .build();
                     }
+                    case "getDivision" -> FakeServer.division(0, false, false);
                     default -> throw new UnsupportedOperationException(method.getName());
                 });
     }

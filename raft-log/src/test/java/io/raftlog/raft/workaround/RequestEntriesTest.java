@@ -20,6 +20,15 @@ class RequestEntriesTest {
     }
 
     @Test
+    void theNumberOfEntriesIsLimitedToo() {
+        for (int i = 0; i < RequestEntries.MAX_ENTRIES; i++) {
+            assertThat(request.offer(entry(1))).isTrue();
+        }
+
+        assertThat(request.offer(entry(1))).isFalse();
+    }
+
+    @Test
     void aLargerEntryHasARequestOfItsOwn() {
         assertThat(request.offer(entry(8 * MIB))).isTrue();
         assertThat(request.offer(entry(1))).isFalse();

@@ -1,11 +1,11 @@
 package io.raftlog.broker.cluster.liveness;
 
+import com.google.protobuf.Empty;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.peer.v1.Heartbeat;
-import io.raftlog.peer.v1.WatchRequest;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RemoteFailureException;
 import java.io.IOException;
@@ -32,28 +32,24 @@ final class HeartbeatReceiver implements AutoCloseable {
 
     private final PeerPort port;
     private final int node;
-    private final WatchRequest request;
     private final Duration readTimeout;
     private final PeerLinks.Listener listener;
-    private volatile PeerPort.@Nullable Stream<WatchRequest, Heartbeat> stream;
+    private volatile PeerPort.@Nullable Stream<Empty, Heartbeat> stream;
     private volatile boolean closed;
 
     /** The delay before the next connection attempt. Confined to the receiving thread. */
     private long backoffMs;
 
-    private HeartbeatReceiver(
-            PeerPort port, int node, String clusterId, Duration readTimeout, PeerLinks.Listener listener) {
+    private HeartbeatReceiver(PeerPort port, int node, Duration readTimeout, PeerLinks.Listener listener) {
         this.port = port;
         this.node = node;
-        this.request = WatchRequest.newBuilder().setClusterId(clusterId).build();
         this.readTimeout = readTimeout;
         this.listener = listener;
     }
 
     /** @param readTimeout the time without a heartbeat after which the stream is reopened */
-    static HeartbeatReceiver start(
-            PeerPort port, int node, String clusterId, Duration readTimeout, PeerLinks.Listener listener) {
-        var receiver = new HeartbeatReceiver(port, node, clusterId, readTimeout, listener);
+    static HeartbeatReceiver start(PeerPort port, int node, Duration readTimeout, PeerLinks.Listener listener) {
+        var receiver = new HeartbeatReceiver(port, node, readTimeout, listener);
         DaemonThreads.start("raftlog-heartbeats-" + node, receiver::run);
         return receiver;
     }
@@ -76,7 +72,6 @@ final class HeartbeatReceiver implements AutoCloseable {
         stream = null;
         try (var opened = port.open(node, HeartbeatSender.METHOD, readTimeout)) {
             stream = opened;
-            opened.send(request);
             for (boolean first = true; !closed; first = false) {
                 listener.beat(node, decode(opened.receive(), first));
                 backoffMs = 0;

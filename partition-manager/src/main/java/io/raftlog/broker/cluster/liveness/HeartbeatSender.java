@@ -1,10 +1,10 @@
 package io.raftlog.broker.cluster.liveness;
 
+import com.google.protobuf.Empty;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.peer.v1.Heartbeat;
-import io.raftlog.peer.v1.WatchRequest;
 import io.raftlog.raft.PeerPort;
 import java.io.IOException;
 import java.time.Duration;
@@ -19,11 +19,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe.
  */
-public final class HeartbeatSender implements PeerPort.StreamHandler<WatchRequest, Heartbeat> {
-    public static final PeerPort.Method<WatchRequest, Heartbeat> METHOD =
-            new PeerPort.Method<>("heartbeats", WatchRequest.parser(), Heartbeat.parser());
+public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Heartbeat> {
+    public static final PeerPort.Method<Empty, Heartbeat> METHOD =
+            new PeerPort.Method<>("heartbeats", Empty.parser(), Heartbeat.parser());
 
-    private final String clusterId;
     private final long intervalNanos;
     private final Supplier<PeerLinks.Beat> state;
 
@@ -33,17 +32,13 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<WatchReques
     private long cachedTick;
 
     /** @param state returns this node's state, with all partitions that it leads; must not block */
-    public HeartbeatSender(String clusterId, Duration interval, Supplier<PeerLinks.Beat> state) {
-        this.clusterId = clusterId;
+    public HeartbeatSender(Duration interval, Supplier<PeerLinks.Beat> state) {
         this.intervalNanos = interval.toNanos();
         this.state = state;
     }
 
     @Override
-    public void serve(PeerPort.Stream<Heartbeat, WatchRequest> stream) throws IOException {
-        if (!stream.receive().getClusterId().equals(clusterId)) {
-            throw new IOException("this node belongs to cluster " + clusterId);
-        }
+    public void serve(PeerPort.Stream<Heartbeat, Empty> stream) throws IOException {
         Map<PartitionId, Integer> reported = Map.of();
         while (true) {
             PeerLinks.Beat beat = currentState();

@@ -153,9 +153,8 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
 
     /** Handles a pre-vote request of another node. */
     public CompletableFuture<PreVoteResponse> handlePreVote(PreVoteRequest request) {
-        CompletableFuture<PreVoteResponse> response = new CompletableFuture<>();
-        submit(() -> response.complete(detector.handlePreVote(request, replicas.all(), clock.nowMs())));
-        return response;
+        return CompletableFuture.supplyAsync(
+                () -> detector.handlePreVote(request, replicas.all(), clock.nowMs()), this::submit);
     }
 
     @Override

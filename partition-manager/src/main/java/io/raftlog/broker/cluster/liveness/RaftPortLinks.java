@@ -9,7 +9,6 @@ import io.raftlog.peer.v1.RequestPreVotes;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.PeerPort;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -33,14 +32,12 @@ public final class RaftPortLinks implements PeerLinks {
     private static final Duration REOPEN_AFTER = Duration.ofSeconds(10);
 
     private final PeerPort port;
-    private final String clusterId;
     private final Duration readTimeout;
     private final Map<Integer, HeartbeatReceiver> receivers = new HashMap<>();
     private boolean closed;
 
-    public RaftPortLinks(PeerPort port, String clusterId, LivenessSettings settings) {
+    public RaftPortLinks(PeerPort port, LivenessSettings settings) {
         this.port = port;
-        this.clusterId = clusterId;
         this.readTimeout = settings.suspectAfter().plus(REOPEN_AFTER);
     }
 
@@ -56,7 +53,7 @@ public final class RaftPortLinks implements PeerLinks {
         });
         receivers.keySet().retainAll(nodes);
         for (int node : nodes) {
-            receivers.computeIfAbsent(node, id -> HeartbeatReceiver.start(port, id, clusterId, readTimeout, listener));
+            receivers.computeIfAbsent(node, id -> HeartbeatReceiver.start(port, id, readTimeout, listener));
         }
     }
 
@@ -67,12 +64,9 @@ public final class RaftPortLinks implements PeerLinks {
 
     /** Passes the pre-vote requests of this cluster's nodes to a handler, which must not block. */
     public static PeerPort.Registration servePreVotes(
-            PeerPort port, String clusterId, Function<PreVoteRequest, CompletableFuture<PreVoteResponse>> handler) {
+            PeerPort port, Function<PreVoteRequest, CompletableFuture<PreVoteResponse>> handler) {
         return port.serveCalls(
-                PRE_VOTES,
-                request -> request.getClusterId().equals(clusterId)
-                        ? handler.apply(decode(request)).thenApply(RaftPortLinks::encode)
-                        : CompletableFuture.failedFuture(new IOException("this node belongs to cluster " + clusterId)));
+                PRE_VOTES, request -> handler.apply(decode(request)).thenApply(RaftPortLinks::encode));
     }
 
     @Override
@@ -82,11 +76,9 @@ public final class RaftPortLinks implements PeerLinks {
         receivers.clear();
     }
 
-    private RequestPreVotes encode(PreVoteRequest request) {
-        RequestPreVotes.Builder message = RequestPreVotes.newBuilder()
-                .setClusterId(clusterId)
-                .setCandidateId(request.candidate())
-                .setSuspectId(request.suspectId());
+    private static RequestPreVotes encode(PreVoteRequest request) {
+        RequestPreVotes.Builder message =
+                RequestPreVotes.newBuilder().setCandidateId(request.candidate()).setSuspectId(request.suspectId());
         for (Candidacy candidacy : request.candidacies()) {
             message.addCandidaciesBuilder()
                     .setGroupId(ByteStrings.of(candidacy.group()))

@@ -2,6 +2,7 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.metadata.GroupConfigs;
+import io.raftlog.protocol.Names;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -11,6 +12,8 @@ import org.apache.kafka.coordinator.group.GroupConfig;
 import org.apache.kafka.coordinator.group.GroupConfigManager;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Applies per-group configuration overrides, both to the Kafka library and to SDK members. Each value is clamped to
@@ -19,6 +22,8 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
  * <p>Thread-safe, except {@link #update}, which one thread calls at a time.
  */
 final class GroupOverrides {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupOverrides.class);
+
     /**
      * If a group overrides the session timeout, its SDK members send at least this many heartbeats within that timeout.
      */
@@ -47,8 +52,20 @@ final class GroupOverrides {
         }
         Stream.concat(before.byGroup().keySet().stream(), next.byGroup().keySet().stream())
                 .filter(groupId -> !before.of(groupId).equals(next.of(groupId)))
-                .forEach(groupId -> library.updateGroupConfig(groupId, properties(next.of(groupId))));
+                .forEach(groupId -> update(groupId, next.of(groupId)));
         configs = next;
+    }
+
+    /** Ignores invalid configs, because the configs of one group must not stop the coordinator of all groups. */
+    private void update(String groupId, Map<String, String> groupConfigs) {
+        try {
+            library.updateGroupConfig(groupId, properties(groupConfigs));
+        } catch (RuntimeException e) {
+            LOG.warn(
+                    "ignoring the invalid settings of group \"{}\": {}",
+                    Names.printable(groupId),
+                    e.getClass().getSimpleName());
+        }
     }
 
     private static Properties properties(Map<String, String> configs) {

@@ -44,11 +44,10 @@ class HeartbeatStreamTest {
     @TempDir
     private Path folder;
 
-    private PeerPort.Registration sendHeartbeats(PeerPort port, String clusterId) {
+    private PeerPort.Registration sendHeartbeats(PeerPort port) {
         return port.serveStreams(
                 HeartbeatSender.METHOD,
                 new HeartbeatSender(
-                        clusterId,
                         SETTINGS.heartbeatInterval(),
                         () -> new PeerLinks.Beat(
                                 4711,
@@ -61,8 +60,7 @@ class HeartbeatStreamTest {
     }
 
     private Liveness watcher(PeerPort port) {
-        return new Liveness(
-                WATCHER, SETTINGS, new NoReplicas(), new RaftPortLinks(port, "c", SETTINGS), clock, metadata);
+        return new Liveness(WATCHER, SETTINGS, new NoReplicas(), new RaftPortLinks(port, SETTINGS), clock, metadata);
     }
 
     private static final class NoReplicas implements Liveness.Replicas {
@@ -81,7 +79,7 @@ class HeartbeatStreamTest {
     void heartbeatsCarryLeadershipsAvailabilityTimeAndMetadataVersion() throws Exception {
         try (var ports = new PeerPorts(folder);
                 Liveness watcher = watcher(ports.start(WATCHER))) {
-            sendHeartbeats(ports.start(WATCHED), "c");
+            sendHeartbeats(ports.start(WATCHED));
             watcher.watch(Set.of(WATCHED));
             awaitMayLead(watcher, true);
 
@@ -119,7 +117,7 @@ class HeartbeatStreamTest {
     void aNodeIsSuspectedAsSoonAsItStopsAndAliveOnceItSendsHeartbeatsAgain() throws Exception {
         try (var ports = new PeerPorts(folder);
                 Liveness watcher = watcher(ports.start(WATCHER))) {
-            PeerPort.Registration heartbeats = sendHeartbeats(ports.start(WATCHED), "c");
+            PeerPort.Registration heartbeats = sendHeartbeats(ports.start(WATCHED));
             PartitionId led = new PartitionId(new UUID(1, 0), 3);
             leads.put(led, 5);
             watcher.watch(Set.of(WATCHED));
@@ -131,7 +129,7 @@ class HeartbeatStreamTest {
             awaitHealth(watcher, PeerHealth.State.SUSPECTED, "nothing listens at");
 
             leads.clear();
-            sendHeartbeats(ports.start(WATCHED), "c");
+            sendHeartbeats(ports.start(WATCHED));
             awaitHealth(watcher, PeerHealth.State.HEARD, "");
             assertThat(watcher.leaders().find(led)).isEmpty();
         }
@@ -141,7 +139,7 @@ class HeartbeatStreamTest {
     void aNodeOfAnotherClusterIsNotHeard() throws Exception {
         try (var ports = new PeerPorts(folder);
                 Liveness watcher = watcher(ports.start(WATCHER))) {
-            sendHeartbeats(ports.start(WATCHED), "other");
+            sendHeartbeats(ports.start(WATCHED, "other"));
             watcher.watch(Set.of(WATCHED));
 
             awaitHealth(watcher, PeerHealth.State.UNKNOWN, "belongs to cluster other");
@@ -156,17 +154,17 @@ class HeartbeatStreamTest {
         var received = new CompletableFuture<PreVoteRequest>();
         try (var ports = new PeerPorts(folder)) {
             PeerPort caller = ports.start(WATCHER);
-            RaftPortLinks.servePreVotes(ports.start(WATCHED), "c", incoming -> {
+            RaftPortLinks.servePreVotes(ports.start(WATCHED), incoming -> {
                 received.complete(incoming);
                 return CompletableFuture.completedFuture(response);
             });
 
-            assertThat(new RaftPortLinks(caller, "other", SETTINGS).requestPreVotes(WATCHED, request, DEADLINE))
+            assertThat(new RaftPortLinks(ports.start(3, "other"), SETTINGS).requestPreVotes(WATCHED, request, DEADLINE))
                     .failsWithin(DEADLINE)
                     .withThrowableThat()
-                    .withMessageContaining("belongs to cluster c");
+                    .withMessageContaining("belongs to cluster test");
             assertThat(received).isNotDone();
-            assertThat(new RaftPortLinks(caller, "c", SETTINGS).requestPreVotes(WATCHED, request, DEADLINE))
+            assertThat(new RaftPortLinks(caller, SETTINGS).requestPreVotes(WATCHED, request, DEADLINE))
                     .succeedsWithin(DEADLINE)
                     .isEqualTo(response);
             assertThat(received).isCompletedWithValue(request);

@@ -60,6 +60,15 @@ class MemberSessionsTest extends KafkaGroupRequests {
         assertThat(joinWithSdk().getSessionTimeoutMs()).isEqualTo(SESSION_MS);
     }
 
+    /** The proposer validates the settings, but the metadata group stores whatever a node proposes. */
+    @Test
+    void anInvalidOverrideIsIgnoredAndTheNextCoordinatorStarts() {
+        configure(Map.of("consumer.session.timeout.ms", "soon"), Set.of());
+        failOver();
+
+        assertThat(joinWithSdk().getSessionTimeoutMs()).isEqualTo(SESSION_MS);
+    }
+
     @Test
     void aMemberIsNotWokenForADelayedAssignment() {
         configure(Map.of("consumer.assignment.interval.ms", "4000"), Set.of());

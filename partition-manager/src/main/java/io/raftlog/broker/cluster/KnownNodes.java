@@ -1,0 +1,31 @@
+package io.raftlog.broker.cluster;
+
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.RaftMember;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * The nodes that this node's Raft port serves: the registered nodes, and the founding nodes that were not removed.
+ *
+ * <p>Thread-safe.
+ */
+public record KnownNodes(
+        String clusterId, UUID metadataGroupId, List<RaftMember> founders, Supplier<MetadataImage> images)
+        implements ClusterNodes {
+    @Override
+    public boolean contains(int nodeId) {
+        MetadataImage image = images.get();
+        return image.nodes().containsKey(nodeId)
+                || (!image.membership().removed().containsKey(nodeId)
+                        && founders.stream().anyMatch(founder -> founder.nodeId() == nodeId));
+    }
+
+    @Override
+    public Optional<UUID> metadataGroup() {
+        return Optional.of(metadataGroupId);
+    }
+}

@@ -1,0 +1,82 @@
+package io.raftlog.metadata;
+
+import io.raftlog.format.Format;
+import io.raftlog.metadata.v1.ChangeTransactions;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.TransactionChange;
+
+/**
+ * Decides whether the leader of the metadata group appends a command that another node has forwarded. Applying a
+ * decoded command never fails, but its values reach Raft groups, partitions and clients. So the leader also refuses
+ * values that no correct node proposes.
+ */
+public final class ForwardedCommands {
+    /** The most changes in one command. Each has a reply, which every replica builds. */
+    public static final int MAX_TRANSACTION_CHANGES = 1_000;
+
+    private static final int MAX_REPLICA_LIMIT_LENGTH = 1_000;
+
+    private ForwardedCommands() {}
+
+    /**
+     * Throws {@link IllegalArgumentException} if the node may not propose the command.
+     *
+     * @param command a valid command, with its format field
+     * @param image the leader's metadata
+     */
+    static void validate(Command command, int nodeId, MetadataImage image) {
+        // Replicas of an older version could not apply such a command.
+        require(
+                Commands.minLevel(command) <= image.level()
+                        && command.getFormat() <= Format.METADATA_COMMAND.at(image.level()),
+                "the command needs a higher cluster level than " + image.level());
+        require(image.node(nodeId).isPresent() || isForJoining(command), "node " + nodeId + " is not registered");
+        switch (command.getCommandCase()) {
+            case REGISTER_NODE -> validate(MetadataCodec.fromProto(command.getRegisterNode()), nodeId);
+            case MEMBERSHIP ->
+                require(
+                        !command.getMembership().hasReplaceMetadataReplica()
+                                || command.getMembership()
+                                                .getReplaceMetadataReplica()
+                                                .getNodeId()
+                                        == nodeId,
+                        "a node can replace only its own replica");
+            case CHANGE_TRANSACTIONS -> validate(command.getChangeTransactions());
+            case OPEN_GROUP_LOG, APPEND_GROUP_RECORDS ->
+                throw new IllegalArgumentException("only the leader's group coordinator writes the group log");
+            default -> {}
+        }
+    }
+
+    /** Whether a node needs the command before it is registered. */
+    private static boolean isForJoining(Command command) {
+        return command.hasBarrier()
+                || command.hasRegisterNode()
+                || command.getMembership().hasReplaceMetadataReplica()
+                // Several founders may try to raise the level of a new cluster. Only the first attempt has an effect.
+                || (command.hasRaiseLevel() && command.getRaiseLevel().getAbleNodesCount() == 0);
+    }
+
+    private static void validate(RegisteredNode node, int nodeId) {
+        require(node.nodeId() == nodeId, "a node can register only itself");
+        node.clientAddress().requireDialable();
+        node.raftAddress().requireDialable();
+        require(
+                node.maxReplicas() >= 0 && node.replicaLimit().length() <= MAX_REPLICA_LIMIT_LENGTH,
+                "the node has an invalid replica limit");
+    }
+
+    private static void validate(ChangeTransactions command) {
+        require(command.getChangesCount() <= MAX_TRANSACTION_CHANGES, "the command has too many changes");
+        for (TransactionChange change : command.getChangesList()) {
+            // No partition accepts the markers of such a producer, so its transactions could never end.
+            require(change.getBegin().getNewProducerId() >= 0, "a producer id is negative");
+        }
+    }
+
+    private static void require(boolean valid, String problem) {
+        if (!valid) {
+            throw new IllegalArgumentException(problem);
+        }
+    }
+}

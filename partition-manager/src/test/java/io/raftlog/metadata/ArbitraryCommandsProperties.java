@@ -1,0 +1,238 @@
+package io.raftlog.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.raftlog.format.Format;
+import io.raftlog.metadata.transaction.TransactionChanges;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.raft.EntryPosition;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/** Proposes well-formed commands whose fields are missing, plausible or absurd. The fields come from the schema. */
+class ArbitraryCommandsProperties {
+    private static final int COMMANDS = 300;
+    private static final int NODES = 4;
+    private static final int STRANGER = 9;
+    private static final UUID TOPIC = MetadataFixture.topicId(1);
+    private static final List<Long> EXTREMES = List.of(
+            -1L,
+            -2L,
+            32_767L,
+            10_000L,
+            65_536L,
+            (long) Integer.MAX_VALUE,
+            (long) Integer.MIN_VALUE,
+            Long.MAX_VALUE,
+            Long.MIN_VALUE);
+    private static final List<String> TEXTS = List.of(
+            "",
+            "orders",
+            "tx",
+            "127.0.0.1",
+            "../a\n",
+            "x".repeat(300),
+            "1",
+            "-1",
+            "NaN",
+            "1e400",
+            "99999999999999999999",
+            "compact",
+            ",",
+            "retention.ms",
+            "segment.bytes",
+            "cleanup.policy",
+            "max.message.bytes",
+            "min.insync.replicas",
+            "min.cleanable.dirty.ratio",
+            "compression.type");
+    private static final List<ByteString> IDS = List.of(
+            ByteStrings.of(TOPIC),
+            ByteStrings.of(TOPIC),
+            ByteStrings.of(MetadataFixture.topicId(2)),
+            ByteStrings.of(new UUID(0, 0)),
+            ByteStrings.of(new UUID(0, 2)),
+            ByteString.copyFromUtf8("short"));
+
+    private long index;
+    private LatestMetadata images = new LatestMetadata();
+    private MetadataStateMachine machine = start();
+
+    /** A follower calls only {@code validate}, so that must suffice for applying and for snapshots. */
+    @Property(tries = 60)
+    void whatPassesValidationIsAppliedAndSurvivesASnapshot(@ForAll long seed) throws Exception {
+        images = new LatestMetadata();
+        machine = start();
+        var random = new Random(seed);
+        Set<Command.CommandCase> applied = EnumSet.noneOf(Command.CommandCase.class);
+        for (int i = 0; i < COMMANDS; i++) {
+            Command command = command(random);
+            ByteBuffer bytes = command.toByteString().asReadOnlyByteBuffer();
+            try {
+                machine.validate(bytes);
+            } catch (RuntimeException refused) {
+                continue;
+            }
+            assertThat(MetadataCodec.decodeReply(machine.apply(new EntryPosition(1, ++index), bytes)))
+                    .isNotNull();
+            applied.add(command.getCommandCase());
+        }
+
+        assertThat(applied).hasSizeGreaterThan(Command.CommandCase.values().length / 2);
+        MetadataSnapshot snapshot = machine.snapshot().orElseThrow();
+        MetadataSnapshot restored = MetadataSnapshotCodec.decode(MetadataSnapshotCodec.encode(snapshot));
+        assertThat(restored.image()).isEqualTo(images.latest());
+        assertThat(restored.transactions()).containsExactlyInAnyOrderElementsOf(snapshot.transactions());
+        images.latest()
+                .topics()
+                .values()
+                .forEach(topic -> assertThat(topic.batchRules(0, 0)).isNotNull());
+    }
+
+    @Property(tries = 20)
+    void forwardedCommandsNeverWriteTheGroupLogOrRegisterAnUnreachableNode(@ForAll long seed) {
+        images = new LatestMetadata();
+        machine = start();
+        var random = new Random(seed);
+        for (int i = 0; i < COMMANDS; i++) {
+            ByteBuffer bytes = command(random).toByteString().asReadOnlyByteBuffer();
+            try {
+                machine.validate(bytes);
+                machine.validateForwarded(bytes, random.nextInt(1, NODES + 2));
+            } catch (RuntimeException refused) {
+                continue;
+            }
+            machine.apply(new EntryPosition(1, ++index), bytes);
+        }
+
+        MetadataSnapshot snapshot = machine.snapshot().orElseThrow();
+        assertThat(snapshot.groups()).isEqualTo(GroupLogImage.EMPTY);
+        assertThat(snapshot.transactions()).allMatch(transaction -> transaction.producerId() >= 0);
+        snapshot.image().nodes().values().forEach(node -> {
+            assertThat(node.nodeId()).isPositive();
+            node.raftAddress().requireDialable();
+            node.clientAddress().requireDialable();
+        });
+    }
+
+    @Example
+    void anUnregisteredNodeMayOnlyJoin() {
+        forward(Commands.barrier(), STRANGER);
+        forward(Commands.raiseLevel(Format.NEWEST_LEVEL, Set.of()), STRANGER);
+        forward(Commands.replaceMetadataReplica(STRANGER, new UUID(0, STRANGER)), STRANGER);
+        forward(MetadataFixture.registration(STRANGER, 9409), STRANGER);
+
+        assertRefused(Commands.deleteTopic(TOPIC), STRANGER, "not registered");
+        assertRefused(MetadataFixture.registration(1, 9409), STRANGER, "only itself");
+        assertRefused(Commands.replaceMetadataReplica(1, new UUID(0, 1)), STRANGER, "only its own");
+    }
+
+    @Example
+    void aCommandThatAnOlderReplicaCannotApplyOrThatHasTooManyRepliesIsRefused() {
+        var change = TransactionChanges.timeOut("tx", 1, 1);
+        Command many = Commands.changeTransactions(1, 1, 0, Collections.nCopies(1_001, change));
+        assertRefused(many, 1, "too many changes");
+
+        machine = new MetadataStateMachine(new LatestMetadata());
+
+        assertRefused(Commands.changeTransactions(1, 1, 0, List.of(change)), 1, "higher cluster level");
+    }
+
+    @Example
+    void aPartitionCannotBeMovedTwiceInOneCommand() {
+        MetadataFixture metadata = new MetadataFixture().nodes(NODES);
+        var move = Commands.move(metadata.create("orders", 1, 3).partitionId(0), List.of(2, 3, 4));
+
+        assertThat(metadata.refuse(Commands.moveReplicas(List.of(move, move))).message())
+                .contains("moved twice");
+    }
+
+    private void forward(Command command, int nodeId) {
+        machine.validateForwarded(MetadataCodec.encodeCommand(command, Format.NEWEST_LEVEL), nodeId);
+    }
+
+    private void assertRefused(Command command, int nodeId, String reason) {
+        assertThatThrownBy(() -> forward(command, nodeId)).hasMessageContaining(reason);
+    }
+
+    /** A cluster with a topic. */
+    private MetadataStateMachine start() {
+        var started = new MetadataStateMachine(images);
+        apply(started, Commands.raiseLevel(Format.NEWEST_LEVEL, Set.of()));
+        for (int nodeId = 1; nodeId <= NODES; nodeId++) {
+            apply(started, MetadataFixture.registration(nodeId, 9400 + nodeId));
+        }
+        apply(started, Commands.createTopic(TOPIC, "orders", 3, 3, Map.of(), 0, List.of()));
+        return started;
+    }
+
+    private void apply(MetadataStateMachine to, Command command) {
+        to.apply(new EntryPosition(1, ++index), MetadataCodec.encodeCommand(command, Format.NEWEST_LEVEL));
+    }
+
+    private static Command command(Random random) {
+        Command.Builder command = ((Command) fill(Command.newBuilder(), random)).toBuilder();
+        if (command.hasChangeTransactions()) {
+            // Most of these commands would otherwise be duplicates.
+            command.getChangeTransactionsBuilder()
+                    .setSender(random.nextLong())
+                    .setNumber(1)
+                    .clearCoordinator();
+        }
+        return (random.nextInt(10) == 0 ? command : command.clearFormat()).build();
+    }
+
+    private static Message fill(Message.Builder message, Random random) {
+        message.getDescriptorForType()
+                .getRealOneofs()
+                .forEach(oneof -> set(message, pick(oneof.getFields(), random), random));
+        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+            if (field.getRealContainingOneof() == null && random.nextInt(10) > 0) {
+                set(message, field, random);
+            }
+        }
+        return message.build();
+    }
+
+    private static void set(Message.Builder message, FieldDescriptor field, Random random) {
+        if (!field.isRepeated()) {
+            message.setField(field, value(message, field, random));
+            return;
+        }
+        for (int left = pick(List.of(0, 0, 1, 3), random); left > 0; left--) {
+            message.addRepeatedField(field, value(message, field, random));
+        }
+    }
+
+    private static Object value(Message.Builder message, FieldDescriptor field, Random random) {
+        long number = random.nextInt(5) == 0 ? pick(EXTREMES, random) : random.nextInt(NODES + 2);
+        return switch (field.getJavaType()) {
+            case INT -> (int) number;
+            case LONG -> number;
+            case BOOLEAN -> random.nextBoolean();
+            case STRING -> pick(random.nextBoolean() ? TEXTS : TEXTS.subList(1, 4), random);
+            case BYTE_STRING -> pick(IDS, random);
+            case ENUM -> field.getEnumType().findValueByNumberCreatingIfUnknown((int) number);
+            case MESSAGE -> fill(message.newBuilderForField(field), random);
+            case FLOAT, DOUBLE -> throw new AssertionError(field);
+        };
+    }
+
+    private static <T> T pick(List<T> values, Random random) {
+        return values.get(random.nextInt(values.size()));
+    }
+}

@@ -1,0 +1,78 @@
+package io.raftlog.partition;
+
+import io.raftlog.partition.PartitionLogCommand.AppendBatches;
+import io.raftlog.raft.IncomingEntry;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
+import io.raftlog.record.TransactionMarker;
+import java.nio.ByteBuffer;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/** Checks that the entries of a partition can be written and applied, before they enter its Raft log. */
+final class EntryValidation {
+    private EntryValidation() {}
+
+    /**
+     * Throws if a follower could not write or apply the entries. The cost depends on the number of batches, not on
+     * their size: only the batch headers are read.
+     *
+     * @param preceding the unapplied commands before the entries, newest first
+     * @param appliedEnd supplies the next offset of the applied state
+     */
+    static void validate(List<IncomingEntry> entries, Iterator<ByteBuffer> preceding, LongSupplier appliedEnd) {
+        long offset = endOffset(preceding, appliedEnd);
+        for (IncomingEntry entry : entries) {
+            if (PartitionLogCommandCodec.decode(entry.command()) instanceof AppendBatches append) {
+                require(append.term() == entry.position().term(), entry, "was decided in another term");
+                require(append.baseOffset() == offset, entry, "does not begin at the end of the log");
+                require(isWritable(append), entry, "has too many offsets or an invalid transaction");
+                require(describes(append, entry.data()), entry, "does not match its data");
+                offset = append.nextOffset();
+            } else {
+                require(!entry.data().hasRemaining(), entry, "has data but is not an append");
+            }
+        }
+    }
+
+    private static long endOffset(Iterator<ByteBuffer> preceding, LongSupplier appliedEnd) {
+        while (preceding.hasNext()) {
+            if (PartitionLogCommandCodec.decode(preceding.next()) instanceof AppendBatches append) {
+                return append.nextOffset();
+            }
+        }
+        return appliedEnd.getAsLong();
+    }
+
+    /** Whether a segment and its index of aborted transactions can hold the batches. */
+    static boolean isWritable(AppendBatches append) {
+        long offset = append.baseOffset();
+        for (BatchMeta batch : append.batches()) {
+            TransactionMarker marker = batch.marker();
+            if (marker != null && (!batch.idempotent() || marker.firstOffset() > offset)) {
+                return false;
+            }
+            offset += batch.count();
+        }
+        return offset - append.baseOffset() <= Integer.MAX_VALUE;
+    }
+
+    private static boolean describes(AppendBatches append, ByteBuffer data) {
+        Iterator<RecordBatch> found = RecordBatches.in(data).iterator();
+        long offset = append.baseOffset();
+        for (BatchMeta expected : append.batches()) {
+            if (!found.hasNext() || !expected.describes(found.next(), offset)) {
+                return false;
+            }
+            offset += expected.count();
+        }
+        return append.sizeBytes() == data.remaining();
+    }
+
+    private static void require(boolean valid, IncomingEntry entry, String problem) {
+        if (!valid) {
+            throw new IllegalArgumentException(entry.position() + " " + problem);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package io.raftlog.raft;
+
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * What this node knows about the nodes of its cluster. The Raft port uses it to decide whom it serves.
+ *
+ * <p>Thread-safe. The methods are called for each frame, and must not block.
+ */
+public interface ClusterNodes {
+    /** A cluster that contains every node id, for a Raft host that runs without metadata. */
+    static ClusterNodes any(String clusterId) {
+        return new ClusterNodes() {
+            @Override
+            public String clusterId() {
+                return clusterId;
+            }
+
+            @Override
+            public boolean contains(int nodeId) {
+                return true;
+            }
+
+            @Override
+            public Optional<UUID> metadataGroup() {
+                return Optional.empty();
+            }
+        };
+    }
+
+    String clusterId();
+
+    /** Whether the node belongs to the cluster, according to this node's metadata, which may be stale. */
+    boolean contains(int nodeId);
+
+    /** The Raft group from which this node learns of other nodes. Its members count as nodes of the cluster. */
+    Optional<UUID> metadataGroup();
+
+    /** The number of recoveries from a lost majority that this node has taken part in. Each handshake carries it. */
+    default long generation() {
+        return 0;
+    }
+
+    /**
+     * Called when a connection that this node has opened reaches the expected node of this cluster, before {@link
+     * #refusal}. Unlike the claim of an incoming connection, this generation comes from the node's own address.
+     */
+    default void reached(int nodeId, long generation) {}
+
+    /** Returns why a node of this generation is fenced, or empty if it is not. Its connections are then closed. */
+    default Optional<String> refusal(int nodeId, long generation) {
+        return Optional.empty();
+    }
+}

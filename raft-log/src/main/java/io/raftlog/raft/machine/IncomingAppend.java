@@ -1,0 +1,155 @@
+package io.raftlog.raft.machine;
+
+import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.IncomingEntry;
+import io.raftlog.raft.LogBackedStateMachine;
+import io.raftlog.raft.ReplicatedStateMachine;
+import io.raftlog.raft.ratis.Bytes;
+import io.raftlog.raft.ratis.GroupProperties;
+import io.raftlog.raft.transport.InvalidMessageException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NoSuchElementException;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A leader's request with entries, before it is passed to Ratis. An entry that the replica cannot write or apply would
+ * halt the node, and again after each restart. So the request is refused instead, and the leader retries.
+ *
+ * <p>An instance is used for a single request.
+ */
+final class IncomingAppend {
+    private final AppendEntriesRequestProto request;
+    private final RaftServer.Division replica;
+    private final RaftLog log;
+    private final long appliedTerm;
+    private final long appliedIndex;
+
+    IncomingAppend(AppendEntriesRequestProto request, RaftServer.Division replica, TermIndex applied) {
+        this.request = request;
+        this.replica = replica;
+        this.log = replica.getRaftLog();
+        this.appliedTerm = applied.getTerm();
+        // Right after a seed, only the log knows the new position.
+        this.appliedIndex = Math.max(applied.getIndex(), log.getSnapshotIndex());
+    }
+
+    /** Throws {@link InvalidMessageException} if the replica could not write or apply an entry. */
+    void validate(ReplicatedStateMachine machine) throws IOException {
+        List<LogEntryProto> entries = request.getEntriesList();
+        for (LogEntryProto entry : entries) {
+            checkSize(entry, machine);
+        }
+        if (!fitsLog()) {
+            return; // Ratis rejects the request, and its reply tells the leader where to continue.
+        }
+        if (entries.get(0).getTerm() < appliedTerm) {
+            throw invalid(entries.get(0), "an entry of term " + appliedTerm + " is applied already");
+        }
+        // Ratis keeps the entries that it has, whatever the request says about their content.
+        int known = 0;
+        while (known < entries.size() && log.contains(TermIndex.valueOf(entries.get(known)))) {
+            known++;
+        }
+        if (known == entries.size()) {
+            return;
+        }
+        LogEntryProto first = entries.get(known);
+        try {
+            machine.validateIncoming(commands(entries.subList(known, entries.size())), new Preceding(first.getIndex()));
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        } catch (RuntimeException e) {
+            throw invalid(first, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Whether the request passes Raft's own checks of the term and the previous entry (Raft §5.3). */
+    private boolean fitsLog() {
+        long first = request.getEntries(0).getIndex();
+        return request.getLeaderTerm() >= replica.getInfo().getCurrentTerm()
+                && first > log.getLastCommittedIndex()
+                && (first == appliedIndex + 1
+                        || (request.hasPreviousLog() && log.contains(TermIndex.valueOf(request.getPreviousLog()))));
+    }
+
+    /** The entry without its data must fit into the write buffer of the Raft log; see {@link GroupProperties}. */
+    private void checkSize(LogEntryProto entry, ReplicatedStateMachine machine) throws IOException {
+        int command = entry.getStateMachineLogEntry().getLogData().size();
+        int data = dataOf(entry).size();
+        if (command > machine.maxCommandBytes()
+                || data > (machine instanceof LogBackedStateMachine logBacked ? logBacked.maxDataBytes() : 0)
+                || entry.getSerializedSize() - data
+                        > machine.maxCommandBytes() + GroupProperties.ENTRY_OVERHEAD_BYTES / 2) {
+            throw invalid(entry, "an entry of " + entry.getSerializedSize() + " bytes is too large");
+        }
+    }
+
+    private static List<IncomingEntry> commands(List<LogEntryProto> entries) {
+        List<IncomingEntry> commands = new ArrayList<>(entries.size());
+        for (LogEntryProto entry : entries) {
+            if (entry.hasStateMachineLogEntry()) {
+                commands.add(new IncomingEntry(
+                        new EntryPosition(entry.getTerm(), entry.getIndex()),
+                        Bytes.buffer(entry.getStateMachineLogEntry().getLogData()),
+                        Bytes.buffer(dataOf(entry))));
+            }
+        }
+        return commands;
+    }
+
+    private static ByteString dataOf(LogEntryProto entry) {
+        return entry.getStateMachineLogEntry().getStateMachineEntry().getStateMachineData();
+    }
+
+    private InvalidMessageException invalid(LogEntryProto from, String problem) {
+        return new InvalidMessageException("the entries from index " + from.getIndex() + " of group "
+                + replica.getMemberId().getGroupId().getUuid() + " cannot be applied: " + problem);
+    }
+
+    /** The unapplied commands below an index, newest first. They are read on demand, because one usually suffices. */
+    private final class Preceding implements Iterator<ByteBuffer> {
+        private long index;
+        private @Nullable ByteBuffer next;
+
+        Preceding(long index) {
+            this.index = index;
+        }
+
+        @Override
+        public boolean hasNext() {
+            while (next == null && index - 1 > appliedIndex) {
+                try {
+                    // An entry is missing only if it was applied and purged meanwhile.
+                    LogEntryProto entry = log.get(--index);
+                    if (entry != null && entry.hasStateMachineLogEntry()) {
+                        next = Bytes.buffer(entry.getStateMachineLogEntry().getLogData());
+                    }
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+            return next != null;
+        }
+
+        @Override
+        public ByteBuffer next() {
+            if (!hasNext() || next == null) {
+                throw new NoSuchElementException();
+            }
+            ByteBuffer command = next;
+            next = null;
+            return command;
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package io.raftlog.raft.transport;
+
+import io.raftlog.raft.ClusterNodes;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which nodes this node talks to, by the {@link Handshake} of each connection.
+ *
+ * <p>Thread-safe.
+ */
+final class PeerAdmission {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerAdmission.class);
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
+
+    private final ClusterNodes nodes;
+    private final RaftServer server;
+
+    /** Refusals are no warnings, because they are normal while a node joins. */
+    private final ThrottledLog refusals = new ThrottledLog(LOG::info);
+
+    PeerAdmission(ClusterNodes nodes, RaftServer server) {
+        this.nodes = nodes;
+        this.server = server;
+    }
+
+    Handshake own() {
+        return new Handshake(nodes.clusterId(), ownId(), nodes.generation());
+    }
+
+    int ownId() {
+        return PeerIds.nodeId(server.getId());
+    }
+
+    /**
+     * Checks the handshake of a node that this node has connected to. An address may be reassigned to another machine,
+     * and the acknowledgement of a node that is reached under two ids would count twice.
+     *
+     * @param expected the peer id of the node
+     */
+    void checkReply(String expected, ByteString reply) throws IOException {
+        Handshake found = Handshake.read(reply);
+        if (!found.clusterId().equals(nodes.clusterId())) {
+            throw new IOException("the address belongs to cluster " + found.clusterId());
+        }
+        if (PeerIds.parse(ByteString.copyFromUtf8(expected)) != found.nodeId()) {
+            throw new IOException("the address belongs to node n" + found.nodeId());
+        }
+        nodes.reached(found.nodeId(), found.generation());
+        Optional<String> fenced = nodes.refusal(found.nodeId(), found.generation());
+        if (fenced.isPresent()) {
+            throw new IOException(fenced.get());
+        }
+    }
+
+    /**
+     * Exchanges the handshakes of an incoming connection, and returns the caller's. A caller that is refused still gets
+     * this node's handshake, from which it finds the reason.
+     *
+     * @throws IOException if the connection must be closed
+     */
+    Handshake accept(FrameSocket socket) throws IOException {
+        socket.setReadTimeout(HANDSHAKE_TIMEOUT);
+        Frame first = socket.read();
+        socket.setReadTimeout(Duration.ZERO);
+        if (first.kind() != FrameKind.IDENTIFY) {
+            throw new IOException("the connection began with " + first.kind() + " instead of a handshake");
+        }
+        Handshake caller = Handshake.read(first.bytes());
+        socket.write(new Frame(FrameKind.REPLY, first.call(), own().toPayload()));
+        if (!caller.clusterId().equals(nodes.clusterId())) {
+            throw refuse(caller, "it belongs to cluster " + caller.clusterId());
+        }
+        requireUnfenced(caller, socket);
+        return caller;
+    }
+
+    /** Closes the connection if the caller is fenced, so that the caller has to repeat the handshake. */
+    void requireUnfenced(Handshake caller, FrameSocket socket) throws IOException {
+        Optional<String> fenced = nodes.refusal(caller.nodeId(), caller.generation());
+        if (fenced.isPresent()) {
+            socket.close();
+            throw refuse(caller, fenced.get());
+        }
+    }
+
+    /** Throws if the caller claims this node's id. A node connects to itself only to check its address. */
+    void requireOther(Handshake caller) throws IOException {
+        if (caller.nodeId() == ownId()) {
+            throw refuse(caller, "the receiver has the same id");
+        }
+    }
+
+    /** Throws unless the caller is a node of the cluster. */
+    void requireMember(Handshake caller) throws IOException {
+        if (!isMember(caller.nodeId())) {
+            throw refuse(caller, "it is not a node of the cluster, as far as node " + ownId() + " knows");
+        }
+    }
+
+    /** Throws unless the caller may send Raft's messages to this replica. */
+    void requireMember(Handshake caller, RaftServer.Division replica) throws IOException {
+        requireOther(caller);
+        int nodeId = caller.nodeId();
+        if (!nodes.contains(nodeId) && !isVoter(nodeId, replica) && !mayLeadMetadata(nodeId, replica)) {
+            requireMember(caller);
+        }
+    }
+
+    private boolean isMember(int nodeId) {
+        return nodes.contains(nodeId)
+                || nodes.metadataGroup()
+                        .map(RaftGroupId::valueOf)
+                        .filter(group -> GroupPresence.at(server, group) != GroupPresence.ABSENT)
+                        .filter(group -> isVoter(nodeId, group))
+                        .isPresent();
+    }
+
+    private boolean isVoter(int nodeId, RaftGroupId group) {
+        try {
+            return isVoter(nodeId, server.getDivision(group));
+        } catch (IOException closed) {
+            return false;
+        }
+    }
+
+    private static boolean isVoter(int nodeId, RaftServer.Division replica) {
+        return replica.getRaftConf().getAllPeers().stream().anyMatch(peer -> PeerIds.nodeId(peer.getId()) == nodeId);
+    }
+
+    /**
+     * Whether an unknown node may be the leader of the metadata group. Such a leader has joined while this replica was
+     * behind, and only its entries can prove that. So a replica accepts an unknown node unless it follows another
+     * leader or is the only voter. A listener has no election timeout, and never notices that its leader is gone.
+     */
+    private boolean mayLeadMetadata(int nodeId, RaftServer.Division replica) {
+        if (!nodes.metadataGroup()
+                .equals(Optional.of(replica.getMemberId().getGroupId().getUuid()))) {
+            return false;
+        }
+        DivisionInfo info = replica.getInfo();
+        var leader = info.getLeaderId();
+        return info.isListener()
+                || (leader == null
+                        ? replica.getRaftConf().getAllPeers().size() != 1
+                        : PeerIds.nodeId(leader) == nodeId);
+    }
+
+    private IOException refuse(Handshake caller, String reason) {
+        String message = "refusing node " + caller.nodeId() + " on the Raft port: " + reason;
+        refusals.log(message);
+        return new IOException(message);
+    }
+}

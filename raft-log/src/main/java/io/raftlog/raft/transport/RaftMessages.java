@@ -1,0 +1,241 @@
+package io.raftlog.raft.transport;
+
+import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.workaround.RequestEntries;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
+import org.apache.ratis.thirdparty.com.google.protobuf.Descriptors.Descriptor;
+import org.apache.ratis.thirdparty.com.google.protobuf.Descriptors.FieldDescriptor;
+import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
+
+/**
+ * Checks Raft's requests and replies before Ratis sees them. Ratis trusts its peers: it stores any term and any entry,
+ * and fails only when it later increments, applies or reloads them.
+ *
+ * <p>Each method throws {@link InvalidMessageException} for a message that no correct node sends.
+ */
+final class RaftMessages {
+    /** The highest term. Clients see the term as the leader epoch, which is an {@code int}. */
+    private static final long MAX_TERM = Integer.MAX_VALUE;
+
+    /**
+     * The most by which a message may raise the term, so that one message cannot use up the terms. A replica would have
+     * to miss an election per second for half a year to fall this far behind.
+     */
+    static final long MAX_TERM_JUMP = 1 << 24;
+
+    /** The highest term that a new replica accepts. Such a replica has no term to compare with. */
+    private static final long MAX_FIRST_TERM = MAX_TERM / 2;
+
+    /** The highest index. No log reaches it, and sums of indexes cannot overflow. */
+    private static final long MAX_INDEX = 1L << 56;
+
+    /** The most peers that a message may list. */
+    private static final int MAX_PEERS = 256;
+
+    private static final int CLIENT_ID_BYTES = 2 * Long.BYTES;
+
+    /** The most protobuf fields in an append. An entry with a command has 10, and one with 10 peers has 73. */
+    private static final int MAX_FIELDS = 128 * RequestEntries.MAX_ENTRIES;
+
+    private RaftMessages() {}
+
+    /** Limits the objects that parsing an append allocates: 2 bytes on the wire can take 50 on the heap. */
+    static void checkFieldCount(ByteString append) throws IOException {
+        // A field takes at least 2 bytes, so a small message needs no scan.
+        if (append.size() > 2 * MAX_FIELDS) {
+            countFields(append.newCodedInput(), AppendEntriesRequestProto.getDescriptor(), 0);
+        }
+    }
+
+    /** Returns {@code before} plus the number of fields in the message and its nested messages. */
+    private static int countFields(CodedInputStream in, Descriptor type, int before) throws IOException {
+        int count = before;
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            int wireType = WireFormat.getTagWireType(tag);
+            require(++count <= MAX_FIELDS && wireType != WireFormat.WIRETYPE_START_GROUP, "too many fields");
+            FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+            if (field != null
+                    && field.getType() == FieldDescriptor.Type.MESSAGE
+                    && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+                int outer = in.pushLimit(in.readRawVarint32());
+                count = countFields(in, field.getMessageType(), count);
+                in.popLimit(outer);
+            } else {
+                in.skipField(tag);
+            }
+        }
+        return count;
+    }
+
+    /** Checks that a request names the two ends of its connection. */
+    static void checkEnvelope(RaftRpcRequestProto envelope, int from, int to) throws IOException {
+        require(PeerIds.parse(envelope.getRequestorId()) == from, "it names another sender than the handshake");
+        require(PeerIds.parse(envelope.getReplyId()) == to, "it names another receiver");
+    }
+
+    static void check(AppendEntriesRequestProto append, long currentTerm) throws IOException {
+        long leaderTerm = append.getLeaderTerm();
+        requireIn("the term", leaderTerm, 1, maxTermAfter(currentTerm));
+        checkIndex("the commit index", append.getLeaderCommit());
+        requireIn("the number of commit indexes", append.getCommitInfosCount(), 0, MAX_PEERS);
+        for (CommitInfoProto commit : append.getCommitInfosList()) {
+            require(PeerIds.parse(commit.getServer().getId()) != 0, "a commit index has an invalid peer id");
+        }
+        TermIndexProto previous = append.getPreviousLog();
+        checkPosition(previous, leaderTerm);
+        if (append.getEntriesCount() == 0) {
+            return;
+        }
+        long term = Math.max(1, previous.getTerm());
+        long index = append.hasPreviousLog()
+                ? previous.getIndex() + 1
+                : append.getEntries(0).getIndex();
+        requireIn("the first index", index, RaftLog.LEAST_VALID_LOG_INDEX, MAX_INDEX);
+        for (LogEntryProto entry : append.getEntriesList()) {
+            requireIn("the index of an entry", entry.getIndex(), index, index);
+            requireIn("the term of an entry", entry.getTerm(), term, leaderTerm);
+            if (entry.hasStateMachineLogEntry()) {
+                checkCommand(entry.getStateMachineLogEntry());
+            } else {
+                checkConfiguration(entry);
+            }
+            term = entry.getTerm();
+            index++;
+        }
+    }
+
+    private static void checkCommand(StateMachineLogEntryProto entry) throws IOException {
+        require(entry.getType() == StateMachineLogEntryProto.Type.WRITE, "an entry is not a write");
+        require(entry.getClientId().size() == CLIENT_ID_BYTES, "an entry has an invalid client id");
+        // Ratis would ask the state machine for the missing data once this replica leads.
+        require(
+                !entry.hasStateMachineEntry()
+                        || !entry.getStateMachineEntry().getStateMachineData().isEmpty(),
+                "an entry lacks its data");
+    }
+
+    private static void checkConfiguration(LogEntryProto entry) throws IOException {
+        require(entry.hasConfigurationEntry(), "an entry has neither a command nor a configuration");
+        RaftConfigurationProto members = entry.getConfigurationEntry();
+        List<RaftPeerProto> peers = Stream.of(
+                        members.getPeersList(),
+                        members.getListenersList(),
+                        members.getOldPeersList(),
+                        members.getOldListenersList())
+                .flatMap(List::stream)
+                .toList();
+        require(members.getPeersCount() > 0, "a configuration has no voters");
+        requireIn("the number of members", peers.size(), 1, MAX_PEERS);
+        try {
+            for (RaftPeerProto peer : peers) {
+                require(PeerIds.parse(peer.getId()) != 0, "a member has an invalid id");
+                require(peer.getPriority() == 0, "a member has a priority");
+                NodeAddress.parse(peer.getAddress()).requireDialable();
+            }
+            LogProtoUtils.toRaftConfiguration(entry);
+        } catch (RuntimeException e) {
+            throw new InvalidMessageException("a configuration has an invalid address or role, or a duplicate member");
+        }
+    }
+
+    static void check(RequestVoteRequestProto vote, long currentTerm) throws IOException {
+        requireIn("the term", vote.getCandidateTerm(), 0, maxTermAfter(currentTerm));
+        checkPosition(vote.getCandidateLastEntry(), MAX_TERM);
+    }
+
+    static void check(InstallSnapshotRequestProto install, long currentTerm) throws IOException {
+        requireIn("the term", install.getLeaderTerm(), 1, maxTermAfter(currentTerm));
+        require(install.hasNotification(), "snapshots are sent as seeds, not in chunks");
+        TermIndexProto first = install.getNotification().getFirstAvailableTermIndex();
+        checkPosition(first, install.getLeaderTerm());
+        requireIn("the first index", first.getIndex(), RaftLog.LEAST_VALID_LOG_INDEX, MAX_INDEX);
+        if (install.hasLastRaftConfigurationLogEntryProto()) {
+            LogEntryProto configuration = install.getLastRaftConfigurationLogEntryProto();
+            requireIn("the term of the configuration", configuration.getTerm(), 0, install.getLeaderTerm());
+            checkIndex("the index of the configuration", configuration.getIndex());
+            checkConfiguration(configuration);
+            // Without the leader Ratis throws halfway, and then refuses all appends until the next restart.
+            ByteString leader = install.getServerRequest().getRequestorId();
+            require(
+                    configuration.getConfigurationEntry().getPeersList().stream()
+                            .anyMatch(peer -> peer.getId().equals(leader)),
+                    "the configuration lacks the leader");
+        }
+    }
+
+    static void checkReply(AppendEntriesRequestProto request, AppendEntriesReplyProto reply) throws IOException {
+        checkReply(request.getServerRequest(), request.getLeaderTerm(), reply.getServerReply(), reply.getTerm());
+        require(reply.getServerReply().getCallId() == request.getServerRequest().getCallId(), "it names another call");
+        require(reply.getResult() != AppendEntriesReplyProto.AppendResult.UNRECOGNIZED, "its result is unknown");
+        // A higher match index would commit entries that the follower does not have.
+        int count = request.getEntriesCount();
+        long last = count == 0
+                ? RaftLog.INVALID_LOG_INDEX
+                : request.getEntries(count - 1).getIndex();
+        requireIn("the match index", reply.getMatchIndex(), RaftLog.INVALID_LOG_INDEX, last);
+        requireIn("the next index", reply.getNextIndex(), RaftLog.LEAST_VALID_LOG_INDEX, MAX_INDEX);
+        checkIndex("the commit index", reply.getFollowerCommit());
+    }
+
+    static void checkReply(RequestVoteRequestProto request, RequestVoteReplyProto reply) throws IOException {
+        checkReply(request.getServerRequest(), request.getCandidateTerm(), reply.getServerReply(), reply.getTerm());
+    }
+
+    static void checkReply(InstallSnapshotRequestProto request, InstallSnapshotReplyProto reply) throws IOException {
+        checkReply(request.getServerRequest(), request.getLeaderTerm(), reply.getServerReply(), reply.getTerm());
+        checkIndex("the snapshot index", reply.getSnapshotIndex());
+    }
+
+    private static void checkReply(RaftRpcRequestProto request, long term, RaftRpcReplyProto reply, long replyTerm)
+            throws IOException {
+        // Votes are counted by this id.
+        require(reply.getReplyId().equals(request.getReplyId()), "it names another sender than the handshake");
+        requireIn("the term", replyTerm, 0, maxTermAfter(term));
+    }
+
+    private static long maxTermAfter(long currentTerm) {
+        return currentTerm == 0 ? MAX_FIRST_TERM : Math.min(MAX_TERM, currentTerm + MAX_TERM_JUMP);
+    }
+
+    private static void checkPosition(TermIndexProto entry, long maxTerm) throws IOException {
+        requireIn("the term of an entry", entry.getTerm(), 0, maxTerm);
+        checkIndex("the index of an entry", entry.getIndex());
+    }
+
+    private static void checkIndex(String name, long index) throws IOException {
+        requireIn(name, index, RaftLog.INVALID_LOG_INDEX, MAX_INDEX);
+    }
+
+    /** Both bounds are inclusive. */
+    static void requireIn(String name, long value, long min, long max) throws IOException {
+        if (value < min || value > max) {
+            throw new InvalidMessageException(name + " is " + value + ", not in " + min + ".." + max);
+        }
+    }
+
+    private static void require(boolean valid, String problem) throws IOException {
+        if (!valid) {
+            throw new InvalidMessageException(problem);
+        }
+    }
+}

@@ -1,0 +1,422 @@
+package io.raftlog.partition;
+
+import static io.raftlog.raft.Polling.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.Empty;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.PartitionLogCommand.AppendBatches;
+import io.raftlog.partition.PartitionLogCommand.Barrier;
+import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.LoopbackMembers;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.ProposalRejectedException;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.RemoteFailureException;
+import io.raftlog.raft.RemoteGroupState;
+import io.raftlog.raft.host.RaftHost;
+import io.raftlog.raft.ratis.Bytes;
+import io.raftlog.raft.transport.PeerIds;
+import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatchBuilder;
+import io.raftlog.record.TransactionMarker;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.MetadataProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineEntryProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServerRpc;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.ProtoUtils;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Sends forged messages to a real replica of a partition on node 3. The other nodes have no replica, and only lend
+ * their Raft ports. Node 2 plays the leader.
+ */
+class HostilePeersTest {
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final Duration NEVER = Duration.ofMinutes(10);
+    private static final long TERM = 1_000;
+    private static final int VICTIM = 3;
+    private static final int LEADER = 2;
+    private static final int STRANGER = 4;
+    private static final int OTHER_STRANGER = 5;
+    private static final PartitionId PARTITION = new PartitionId(PartitionId.toTopicId(new UUID(17, 42L << 32)), 0);
+    private static final UUID GROUP = PARTITION.asUuid();
+    private static final PeerPort.Method<Empty, Empty> METHOD =
+            new PeerPort.Method<>("secret", Empty.parser(), Empty.parser());
+
+    @TempDir
+    private Path folder;
+
+    private final List<RaftMember> nodes = LoopbackMembers.of(5);
+    private final List<RaftMember> members = nodes.subList(0, 3);
+    private final Map<Integer, RaftHost> hosts = new ConcurrentHashMap<>();
+    private final Map<Integer, PartitionReplica> replicas = new ConcurrentHashMap<>();
+    private final List<String> halts = new CopyOnWriteArrayList<>();
+    private final Set<Integer> fenced = ConcurrentHashMap.newKeySet();
+    private volatile Optional<UUID> metadataGroup = Optional.empty();
+
+    @AfterEach
+    void stop() throws IOException {
+        for (RaftHost host : hosts.values()) {
+            host.close();
+        }
+        assertThat(halts).isEmpty();
+    }
+
+    @Test
+    void messagesThatWouldHaltTheReplicaAreRefusedAndLeaveNoTrace() throws Exception {
+        followLeader();
+        // Entry 1 stays uncommitted at first, and is applied afterwards: the end offset comes from the log or the
+        // state.
+        assertAccepted(append(LEADER, 0, records(1, 0)).setLeaderCommit(0));
+        assertRefused(append(LEADER, 1, records(2, 0)), "does not begin at the end");
+        assertAccepted(append(LEADER, 1));
+        await().until(() -> highWatermark() == 1);
+
+        for (long term : List.of(Long.MAX_VALUE, 1L << 31, (long) Integer.MAX_VALUE, 1L << 30, -1L)) {
+            assertRefused(append(LEADER, 1).setLeaderTerm(term), "the term is " + term);
+            assertRefused(() -> rpc(LEADER).requestVote(vote(LEADER, term)), "the term is " + term);
+            assertRefused(install(LEADER).setLeaderTerm(term), "the term is " + term);
+        }
+        assertRefused(append(LEADER, 1).setLeaderCommit(Long.MAX_VALUE), "the commit index");
+        assertRefused(append(LEADER, 1).setServerRequest(envelope(1)), LEADER, "another sender");
+        assertRefusedEntry(records(2, 0), "does not begin at the end");
+        assertRefusedEntry(records(2, 2), "does not begin at the end");
+        assertRefusedEntry(records(2, 1).setTerm(TERM - 1), "the term of an entry");
+        assertRefusedEntry(records(3, 1), "the index of an entry");
+        assertRefusedEntry(command(2, ByteBuffer.wrap(new byte[] {-1})), "version -1");
+        assertRefusedEntry(command(2, ByteBuffer.wrap(new byte[] {99})), "upgrade this node");
+        assertRefusedEntry(command(2, ByteBuffer.allocate(1 << 20)), "too large");
+        assertRefusedEntry(command(2, appendOf(TERM, 1, batch(1))), "does not match its data");
+        assertRefusedEntry(with(command(2, appendOf(TERM, 1, batch(1))), batch(2)), "does not match its data");
+        assertRefusedEntry(with(command(2, appendOf(TERM - 1, 1, batch(1))), batch(1)), "another term");
+        assertRefusedEntry(with(command(2, encode(new Barrier(TERM))), batch(1)), "not an append");
+        assertRefusedEntry(with(command(2, encode(new Barrier(TERM))), ByteBuffer.allocate(0)), "lacks its data");
+        assertRefusedEntry(abortWithoutProducer(), "invalid transaction");
+        assertRefusedEntry(entry(2), "neither a command nor");
+        assertRefusedEntry(entry(2).setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(99)), "neither");
+        assertRefusedEntry(
+                entry(2).setStateMachineLogEntry(StateMachineLogEntryProto.getDefaultInstance()), "client id");
+        assertRefusedEntry(configuration(2, List.of()), "no voters");
+        assertRefusedEntry(configuration(2, List.of(peer("x", "127.0.0.1:1"))), "invalid id");
+        assertRefusedEntry(configuration(2, List.of(peer("n2", "nowhere"))), "invalid address");
+        assertRefusedEntry(configuration(2, Collections.nCopies(2, peer("n2", "127.0.0.1:1"))), "duplicate");
+        // Ratis skips an entry that it has, so the next entry must follow the stored one.
+        assertAccepted(append(LEADER, 1, command(2, encode(new Barrier(TERM)))).setLeaderCommit(1));
+        assertRefused(append(LEADER, 1, records(2, 1), records(3, 2)), "does not begin at the end");
+        assertRefused(
+                append(LEADER, 2).addAllEntries(Collections.nCopies(200_000, LogEntryProto.getDefaultInstance())),
+                "too many fields");
+        assertRefused(install(LEADER).clearNotification(), "not in chunks");
+        assertRefused(
+                install(LEADER)
+                        .setLastRaftConfigurationLogEntryProto(configuration(9, List.of(peer("n1", "127.0.0.1:1")))),
+                "lacks the leader");
+
+        assertAccepted(append(LEADER, 2, records(3, 1)));
+        await().until(() -> highWatermark() == 2);
+        Objects.requireNonNull(hosts.remove(VICTIM)).close();
+        assertThat(node(VICTIM).quarantined()).isEmpty();
+        assertThat(node(VICTIM).status(GROUP).orElseThrow().term()).isLessThan(2 * TERM);
+    }
+
+    @Test
+    void aStrangerCanOnlyProbe() throws Exception {
+        followLeader();
+        PeerPort served = node(VICTIM).peers().port();
+        served.serveCalls(METHOD, CompletableFuture::completedFuture);
+        served.serveStreams(METHOD, stream -> stream.send(Empty.getDefaultInstance()));
+        RaftServerRpc stranger = rpc(STRANGER);
+        PeerPort port = node(STRANGER).peers().port();
+        String unknown = "not a node of the cluster";
+
+        assertRefused(append(STRANGER, 0).setLeaderTerm(TERM + 1), STRANGER, unknown);
+        assertRefused(() -> stranger.requestVote(vote(STRANGER, TERM + 1)), unknown);
+        assertRefused(() -> stranger.installSnapshot(install(STRANGER).build()), unknown);
+        assertRefused(
+                () -> stranger.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
+                        .setServerRequest(envelope(STRANGER))
+                        .build()),
+                unknown);
+        assertRefused(() -> port.open(VICTIM, METHOD, DEADLINE), unknown);
+        assertThat(call(STRANGER)).failsWithin(DEADLINE).withThrowableThat().withMessageContaining(unknown);
+        assertRefused(append(VICTIM, 0).setLeaderTerm(TERM + 1), VICTIM, "the same id");
+
+        assertThat(call(LEADER)).succeedsWithin(DEADLINE);
+        assertThat(node(STRANGER).peers().probe(GROUP, member(VICTIM))).isEqualTo(RemoteGroupState.WRITTEN);
+        assertThat(node(VICTIM).status(GROUP).orElseThrow().term()).isEqualTo(TERM);
+
+        fenced.add(LEADER);
+        assertThat(call(LEADER)).failsWithin(DEADLINE);
+        assertThatThrownBy(() -> rpc(LEADER).appendEntries(append(LEADER, 0).build()))
+                .isInstanceOf(IOException.class);
+    }
+
+    /** The replica has missed the registration of the leader, and can learn of it only from that leader. */
+    @Test
+    void aMetadataReplicaWithoutALeaderFollowsOneUnknownNode() throws Exception {
+        node(VICTIM).addGroup(GROUP, members);
+        assertRefused(firstAppend(STRANGER), STRANGER, "not a node of the cluster");
+
+        metadataGroup = Optional.of(GROUP);
+
+        assertAccepted(firstAppend(STRANGER), STRANGER);
+        assertAccepted(append(STRANGER, 0, records(1, 0)), STRANGER);
+        assertRefused(append(OTHER_STRANGER, 1).setLeaderTerm(TERM + 1), OTHER_STRANGER, "not a node of the cluster");
+    }
+
+    @Test
+    void aPartitionTakesNoForwardedCommand() throws Exception {
+        List<RaftMember> alone = List.of(member(VICTIM));
+        node(VICTIM).addGroup(GROUP, alone);
+        await().until(() -> replica().leadingEpoch() > 0);
+
+        for (ByteBuffer command :
+                List.of(ByteBuffer.wrap(new byte[] {-1}), appendOf(replica().leadingEpoch(), 0, batch(0)))) {
+            assertThat(node(LEADER).submit(GROUP, alone, command, DEADLINE))
+                    .failsWithin(DEADLINE)
+                    .withThrowableThat()
+                    .withCauseInstanceOf(ProposalRejectedException.class)
+                    .withMessageContaining("only the leader");
+        }
+    }
+
+    private void followLeader() throws IOException {
+        node(VICTIM).addGroup(GROUP, members);
+        assertAccepted(firstAppend(LEADER));
+    }
+
+    private AppendEntriesRequestProto.Builder firstAppend(int from) {
+        List<RaftPeerProto> peers = members.stream()
+                .map(member -> PeerIds.peer(member).getRaftPeerProto())
+                .toList();
+        return append(from, 0, configuration(0, peers)).clearPreviousLog();
+    }
+
+    /** An append that follows the entry at {@code previous} and commits all entries. */
+    private static AppendEntriesRequestProto.Builder append(int from, long previous, LogEntryProto.Builder... entries) {
+        var append = AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(envelope(from))
+                .setLeaderTerm(TERM)
+                .setPreviousLog(TermIndexProto.newBuilder().setTerm(TERM).setIndex(previous))
+                .setLeaderCommit(previous + entries.length);
+        List.of(entries).forEach(append::addEntries);
+        return append;
+    }
+
+    private static RequestVoteRequestProto vote(int from, long term) {
+        return RequestVoteRequestProto.newBuilder()
+                .setServerRequest(envelope(from))
+                .setPreVote(true)
+                .setCandidateTerm(term)
+                .build();
+    }
+
+    private static InstallSnapshotRequestProto.Builder install(int from) {
+        return InstallSnapshotRequestProto.newBuilder()
+                .setServerRequest(envelope(from))
+                .setLeaderTerm(TERM)
+                .setNotification(InstallSnapshotRequestProto.NotificationProto.newBuilder()
+                        .setFirstAvailableTermIndex(
+                                TermIndexProto.newBuilder().setTerm(TERM).setIndex(99)));
+    }
+
+    private static RaftRpcRequestProto.Builder envelope(int from) {
+        return RaftRpcRequestProto.newBuilder()
+                .setRequestorId(PeerIds.of(from).toByteString())
+                .setReplyId(PeerIds.of(VICTIM).toByteString())
+                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(RaftGroupId.valueOf(GROUP)));
+    }
+
+    private static LogEntryProto.Builder entry(long index) {
+        return LogEntryProto.newBuilder().setTerm(TERM).setIndex(index);
+    }
+
+    private static LogEntryProto.Builder configuration(long index, List<RaftPeerProto> voters) {
+        return entry(index)
+                .setConfigurationEntry(RaftConfigurationProto.newBuilder().addAllPeers(voters));
+    }
+
+    private static RaftPeerProto peer(String id, String address) {
+        return RaftPeerProto.newBuilder()
+                .setId(ByteString.copyFromUtf8(id))
+                .setAddress(address)
+                .build();
+    }
+
+    private static LogEntryProto.Builder command(long index, ByteBuffer command) {
+        return entry(index)
+                .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
+                        .setClientId(ByteString.copyFromUtf8("0123456789abcdef"))
+                        .setCallId(index)
+                        .setLogData(Bytes.share(command)));
+    }
+
+    private static LogEntryProto.Builder with(LogEntryProto.Builder entry, ByteBuffer data) {
+        entry.getStateMachineLogEntryBuilder()
+                .setStateMachineEntry(StateMachineEntryProto.newBuilder().setStateMachineData(Bytes.share(data)));
+        return entry;
+    }
+
+    /** A valid entry with one record at this offset. */
+    private static LogEntryProto.Builder records(long index, long offset) {
+        return with(command(index, appendOf(TERM, offset, batch(offset))), batch(offset));
+    }
+
+    private static LogEntryProto.Builder abortWithoutProducer() {
+        BatchMeta marker =
+                BatchMeta.of(RecordBatch.of(batch(1))).in(new TransactionPart(1, new TransactionMarker(false, 0, 2)));
+        return with(command(2, encode(new AppendBatches(TERM, 1, List.of(marker)))), batch(1));
+    }
+
+    private static ByteBuffer appendOf(long term, long offset, ByteBuffer batch) {
+        return encode(new AppendBatches(term, offset, List.of(BatchMeta.of(RecordBatch.of(batch)))));
+    }
+
+    private static ByteBuffer encode(PartitionLogCommand command) {
+        return PartitionLogCommandCodec.encode(command, 2);
+    }
+
+    private static ByteBuffer batch(long offset) {
+        var builder = new RecordBatchBuilder(CompressionCodec.NONE, 1 << 10);
+        builder.tryAppend(1_000, null, UTF_8.encode("value"), List.of());
+        ByteBuffer batch = builder.build(-1, (short) -1, -1);
+        return batch.put(0, RecordBatch.of(batch).stampedPrefix(offset, (int) TERM), 0, RecordBatch.PREFIX_BYTES);
+    }
+
+    private void assertAccepted(AppendEntriesRequestProto.Builder append) throws IOException {
+        assertAccepted(append, LEADER);
+    }
+
+    private void assertAccepted(AppendEntriesRequestProto.Builder append, int from) throws IOException {
+        assertThat(rpc(from).appendEntries(append.build()).getResult()).isEqualTo(AppendResult.SUCCESS);
+    }
+
+    private void assertRefusedEntry(LogEntryProto.Builder entry, String reason) {
+        assertRefused(append(LEADER, 1, entry), reason);
+    }
+
+    private void assertRefused(AppendEntriesRequestProto.Builder append, String reason) {
+        assertRefused(append, LEADER, reason);
+    }
+
+    private void assertRefused(AppendEntriesRequestProto.Builder append, int from, String reason) {
+        assertRefused(() -> rpc(from).appendEntries(append.build()), reason);
+    }
+
+    private void assertRefused(InstallSnapshotRequestProto.Builder install, String reason) {
+        assertRefused(() -> rpc(LEADER).installSnapshot(install.build()), reason);
+    }
+
+    private static void assertRefused(ThrowingCallable call, String reason) {
+        assertThatThrownBy(call).isInstanceOf(RemoteFailureException.class).hasMessageContaining(reason);
+    }
+
+    private CompletableFuture<Empty> call(int from) throws IOException {
+        return node(from).peers().port().call(VICTIM, METHOD, Empty.getDefaultInstance(), DEADLINE);
+    }
+
+    private long highWatermark() {
+        return replica().status().orElseThrow().highWatermark();
+    }
+
+    private PartitionReplica replica() {
+        return Objects.requireNonNull(replicas.get(VICTIM));
+    }
+
+    private RaftMember member(int nodeId) {
+        return nodes.get(nodeId - 1);
+    }
+
+    /** The transport of a node, connected to the victim. */
+    private RaftServerRpc rpc(int nodeId) throws IOException {
+        RaftHost host = node(nodeId);
+        await().until(() ->
+                host.peers().probe(GROUP, member(VICTIM)) != RemoteGroupState.UNREACHABLE || fenced.contains(nodeId));
+        return host.raftServer().getServerRpc();
+    }
+
+    /** Returns a node, which is started if necessary. */
+    private RaftHost node(int nodeId) throws IOException {
+        RaftHost host = hosts.get(nodeId);
+        if (host == null) {
+            var config = new RaftHost.Config(
+                    nodeId,
+                    folder.resolve("raft-" + nodeId),
+                    member(nodeId).address(),
+                    NEVER,
+                    (reason, cause) -> halts.add(reason + ": " + cause));
+            host = RaftHost.start(
+                    config.with(new ThreeNodes()), group -> open(nodeId).machine());
+            host.peers().port().addNode(member(VICTIM));
+            hosts.put(nodeId, host);
+        }
+        return host;
+    }
+
+    private PartitionReplica open(int nodeId) {
+        try {
+            var settings = new PartitionReplica.Settings(4 << 20, 4096, Integer.MAX_VALUE);
+            replicas.put(
+                    nodeId, PartitionReplica.open(PARTITION, folder.resolve("log-" + nodeId), settings, Runnable::run));
+            return replica();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private final class ThreeNodes implements ClusterNodes {
+        @Override
+        public String clusterId() {
+            return "test";
+        }
+
+        @Override
+        public boolean contains(int nodeId) {
+            return nodeId <= members.size();
+        }
+
+        @Override
+        public Optional<UUID> metadataGroup() {
+            return metadataGroup;
+        }
+
+        @Override
+        public Optional<String> refusal(int nodeId, long generation) {
+            return fenced.contains(nodeId) ? Optional.of("it is fenced") : Optional.empty();
+        }
+    }
+}
