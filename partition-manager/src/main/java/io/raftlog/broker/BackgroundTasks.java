@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import java.util.List;
 import com.google.protobuf.Empty;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.cluster.MetadataGroup;
@@ -43,7 +44,6 @@ final class BackgroundTasks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundTasks.class);
     private static final Duration RECONCILE_INTERVAL = Duration.ofSeconds(10);
     private static final Duration LEVEL_CHECK_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration RECONCILE_BACKOFF = Duration.ofSeconds(1);
 
     private final LatestMetadata images;
@@ -59,6 +59,7 @@ final class BackgroundTasks implements AutoCloseable {
     private final PeriodicTask moverTask;
     private final PeriodicTask votersTask;
     private final PeriodicTask portCheckTask;
+    private final PeriodicTask clientPortCheckTask;
     private final PeriodicTask noticeLogTask;
     private final PeriodicTask levelTask;
 
@@ -105,9 +106,13 @@ final class BackgroundTasks implements AutoCloseable {
         MetadataVoters voters = new MetadataVoters(
                 nodeId, metadataGroupId, config.foundingNodes(), groups, consensus.reports()::report, transfer);
         this.votersTask = new PeriodicTask("metadata-voters", () -> voters.run(images.latest()));
-        RaftPortCheck ports = ports(node, consensus);
-        node.notices().add(ports::notices);
-        this.portCheckTask = new PeriodicTask("raft-ports", ports::run);
+        AddressCheck addresses = new AddressCheck(node, consensus, serving);
+        CompletableFuture<Void> admitted = registration.outcome();
+        node.notices().add(() -> addresses.notices(admitted.isDone()));
+        // Until the node is admitted, the address check names the nodes that it waits for.
+        node.notices().add(() -> admitted.isDone() ? consensus.majority().lost().stream().toList() : List.of());
+        this.portCheckTask = new PeriodicTask("raft-ports", addresses::checkRaftPorts);
+        this.clientPortCheckTask = new PeriodicTask("client-ports", addresses::checkClientPorts);
         this.noticeLogTask = new PeriodicTask("notices", new NoticeLog(node.notices()::all)::run);
         LevelRaiser raiser = new LevelRaiser(consensus.levels());
         this.levelTask = new PeriodicTask("cluster-level", () -> {
@@ -118,38 +123,6 @@ final class BackgroundTasks implements AutoCloseable {
         });
         ReplicaMover mover = new ReplicaMover(nodeId, groups, consensus.reports()::report, transfer);
         this.moverTask = new PeriodicTask("replica-mover", () -> mover.run(images.latest()));
-    }
-
-    private RaftPortCheck ports(NodeContext node, Consensus consensus) {
-        NodeConfig config = node.config();
-        PeerPort port = consensus.host().peers().port();
-        Ping ping = Ping.newBuilder().setNodeId(config.nodeId()).build();
-        var check = new RaftPortCheck(
-                new RaftMember(config.nodeId(), config.addresses().raftAdvertised()),
-                config.addresses().raftListen(),
-                () -> consensus.metadata().members().stream()
-                        .filter(member -> member.nodeId() != config.nodeId())
-                        .toList(),
-                registration.outcome()::isDone,
-                other -> consensus.host().peers().unreachable(other, movedTo(other)),
-                other -> port.call(other, RaftPortCheck.PING, ping, PING_TIMEOUT));
-        node.resources().add(port.serveCalls(RaftPortCheck.PING, request -> {
-            check.onPing(request.getNodeId());
-            return CompletableFuture.completedFuture(Empty.getDefaultInstance());
-        }));
-        return check;
-    }
-
-    /**
-     * Returns the node's new Raft address if the node has moved to another host. The Raft groups keep the original
-     * address, so the new host is taken from the client address, which a node registers at each start.
-     */
-    private Optional<NodeAddress> movedTo(RaftMember node) {
-        return images.latest()
-                .node(node.nodeId())
-                .map(known -> new NodeAddress(
-                        known.clientAddress().host(), node.address().port()))
-                .filter(address -> !address.equals(node.address()));
     }
 
     private static Registration registration(NodeContext node, Storage storage, Consensus consensus, Serving serving) {
@@ -199,6 +172,7 @@ final class BackgroundTasks implements AutoCloseable {
             moverTask.wake();
             votersTask.wake();
             levelTask.wake();
+            clientPortCheckTask.wake();
         });
         registrationTask.wake();
         portCheckTask.wake();
@@ -225,6 +199,7 @@ final class BackgroundTasks implements AutoCloseable {
     public void close() {
         registrationTask.interrupt();
         portCheckTask.interrupt();
+        clientPortCheckTask.interrupt();
         noticeLogTask.interrupt();
         balancerTask.interrupt();
         handoverTask.interrupt();

@@ -1,5 +1,8 @@
 package io.raftlog.broker;
 
+import java.util.Set;
+import io.raftlog.raft.RaftGroupMembership;
+import io.raftlog.broker.cluster.liveness.MajorityContact;
 import io.raftlog.broker.api.QuorumHandler;
 import io.raftlog.broker.cluster.KnownNodes;
 import io.raftlog.broker.cluster.MetadataGroup;
@@ -48,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  * @param metadata the metadata group; this node may have no replica of it
  * @param reports reports state changes of the local replicas to the metadata group
  * @param quarantined the replicas that are not opened because they are quarantined
+ * @param majority whether this node has contact with a majority of the metadata group
  * @param levels the cluster levels that the nodes support
  */
 record Consensus(
@@ -58,6 +62,7 @@ record Consensus(
         MetadataFreshness freshness,
         QuarantinedReplicas quarantined,
         Liveness liveness,
+        MajorityContact majority,
         NodeLevels levels,
         QuorumHandler quorum) {
     /** @param leadership notified when this node gains or loses leadership of the metadata group */
@@ -86,6 +91,7 @@ record Consensus(
                 freshness,
                 quarantined,
                 liveness,
+                new MajorityContact(config.nodeId(), () -> groups.membership(metadataGroupId).map(RaftGroupMembership::voters).orElse(Set.of()), liveness::peers),
                 new NodeLevels(id -> id == config.nodeId() ? Format.NEWEST_LEVEL : liveness.newestLevel(id)),
                 new QuorumHandler(
                         () -> groups.status(metadataGroupId),

@@ -44,7 +44,7 @@ record Monitoring(HttpListener listener, NodeMetrics metrics) {
     }
 
     void serve(ServingGate gate, NodeReadiness readiness, Handlers handlers, Storage storage) {
-        listener.serve(READY, () -> completed(ready(gate, readiness)));
+        listener.serve(READY, () -> completed(ready(readiness)));
         listener.serve("/metrics", new MetricsPage(metrics, handlers, gate, storage.space())::render);
     }
 
@@ -56,10 +56,8 @@ record Monitoring(HttpListener listener, NodeMetrics metrics) {
                                 new HttpPage(health.healthy() ? 200 : 503, "application/json", health.json())));
     }
 
-    private static HttpPage ready(ServingGate gate, NodeReadiness readiness) {
-        return gate.refusal()
-                .map(Refusal::message)
-                .or(() -> readiness.now() ? Optional.empty() : Optional.of("not every replica of the node is open yet"))
+    private static HttpPage ready(NodeReadiness readiness) {
+        return readiness.whyNot()
                 .map(reason -> HttpPage.health(false, reason))
                 .orElseGet(() -> HttpPage.health(true, "ready"));
     }

@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
 import io.raftlog.broker.runtime.StatusNotice;
@@ -45,7 +46,7 @@ final class NodeNotices {
                 "by the clock of node " + nodeId + " it is " + seconds(own) + ", by the clocks of most nodes "
                         + seconds(cluster),
                 "set the clock of its machine, and keep it synchronised (chronyd, systemd-timesyncd)",
-                false));
+                Severity.PROBLEM));
     }
 
     private static Instant seconds(Instant time) {
@@ -61,7 +62,7 @@ final class NodeNotices {
                                 + lag.node() + " had change " + lag.otherVersion() + " "
                                 + lag.age().toSeconds() + " s ago",
                         "check the node's log for errors of the metadata group; a restart reloads the metadata",
-                        false))
+                        Severity.PROBLEM))
                 .toList();
     }
 }

@@ -1,34 +1,56 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.api.ServingGate;
+import io.raftlog.broker.cluster.liveness.MajorityContact;
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.protocol.Refusal;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Whether a node is ready: its metadata is up to date and every replica assigned to it is open.
+ * Whether a node is ready: it accepts requests, has contact with a majority, and has opened every replica assigned to
+ * it. Readiness is reported to operators and load balancers; only the {@link ServingGate} refuses requests.
  *
  * <p>Thread-safe.
  */
 final class NodeReadiness {
+    private final ServingGate gate;
+    private final MajorityContact majority;
     private final CompletableFuture<Void> reached = new CompletableFuture<>();
-    private volatile boolean now;
+    private volatile boolean replicasOpen;
 
-    boolean now() {
-        return now;
+    NodeReadiness(ServingGate gate, MajorityContact majority) {
+        this.gate = gate;
+        this.majority = majority;
     }
 
-    /** Completes when the node becomes ready for the first time. Fails if the cluster rejects the node. */
+    boolean now() {
+        return whyNot().isEmpty();
+    }
+
+    /** Returns why the node is not ready; empty if it is ready. */
+    Optional<String> whyNot() {
+        return gate.refusal()
+                .map(Refusal::message)
+                .or(() -> majority.lost().map(StatusNotice::message))
+                .or(() -> replicasOpen ? Optional.empty() : Optional.of("not every replica of the node is open yet"));
+    }
+
+    /** Completes when all replicas are open for the first time. Fails if the cluster rejects the node. */
     CompletableFuture<Void> reached() {
         return reached;
     }
 
-    void set(boolean ready) {
-        now = ready;
-        if (ready) {
+    /** Records whether every replica assigned to the node is open. */
+    void set(boolean open) {
+        replicasOpen = open;
+        if (open) {
             reached.complete(null);
         }
     }
 
     void never(Throwable reason) {
-        now = false;
+        replicasOpen = false;
         reached.completeExceptionally(reason);
     }
 }

@@ -2,32 +2,33 @@ package io.raftlog.broker;
 
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the notices in a node's status; this logger also writes to standard error. Notices are deduplicated by error
- * code, not by message, because messages contain numbers that keep changing.
+ * Logs when a notice in a node's status begins and ends; this logger also writes to standard error. Notices are
+ * deduplicated by error code and subject, not by message, because messages contain numbers that keep changing.
  *
  * <p>Confined to one thread.
  */
 final class NoticeLog {
     private static final Logger LOG = LoggerFactory.getLogger(NoticeLog.class);
-    /**
-     * A notice is logged only if two consecutive polls see it, because nodes that start together are briefly unable to
-     * reach each other.
-     */
+
+    /** A change is logged only if two consecutive polls see it, so that a brief one causes no lines. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
+    private record Key(ErrorCode code, String subject) {}
+
     private final Supplier<List<StatusNotice>> notices;
-    private Set<ErrorCode> seen = Set.of();
-    private final Set<ErrorCode> logged = new HashSet<>();
+    private Set<Key> seen = Set.of();
+    private final Map<Key, StatusNotice> logged = new LinkedHashMap<>();
 
     NoticeLog(Supplier<List<StatusNotice>> notices) {
         this.notices = notices;
@@ -35,15 +36,22 @@ final class NoticeLog {
 
     /** Returns the delay before the next pass. */
     Duration run() {
-        List<StatusNotice> now =
-                notices.get().stream().filter(notice -> !notice.over()).toList();
-        for (StatusNotice notice : now) {
-            if (seen.contains(notice.code()) && logged.add(notice.code())) {
+        Map<Key, StatusNotice> now = new LinkedHashMap<>();
+        notices.get().stream()
+                .filter(notice -> notice.severity() != Severity.RESOLVED)
+                .forEach(notice -> now.putIfAbsent(new Key(notice.code(), notice.subject()), notice));
+        Map.copyOf(logged).forEach((key, notice) -> {
+            if (!now.containsKey(key) && !seen.contains(key)) {
+                logged.remove(key);
+                LOG.info("{} is resolved; it was: {}", notice.code().label(), notice.message());
+            }
+        });
+        now.forEach((key, notice) -> {
+            if (seen.contains(key) && logged.putIfAbsent(key, notice) == null) {
                 LOG.warn("{} {}\n  {}", notice.code().label(), notice.message(), notice.hint());
             }
-        }
-        seen = now.stream().map(StatusNotice::code).collect(Collectors.toSet());
-        logged.retainAll(seen);
+        });
+        seen = now.keySet();
         return POLL_INTERVAL;
     }
 }

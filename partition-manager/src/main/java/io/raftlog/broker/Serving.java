@@ -70,8 +70,9 @@ import org.slf4j.LoggerFactory;
  * @param gate opened when the node is ready for requests
  * @param address the advertised address of the client listener
  * @param kafkaAddress the advertised address of the Kafka listener; empty if there is none
+ * @param incarnation a random number that identifies this run of the node, so that other nodes can detect a restart
  */
-record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, Optional<NodeAddress> kafkaAddress) {
+record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, Optional<NodeAddress> kafkaAddress, long incarnation) {
     private static final Logger LOG = LoggerFactory.getLogger(Serving.class);
     private static final Duration READ_INDEX_TIMEOUT = Duration.ofSeconds(5);
     /** How long a produce request waits for a partition leader. This is longer than a typical election. */
@@ -86,7 +87,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
             throws NodeStartException {
         NodeConfig config = node.config();
         ServingGate gate = new ServingGate(node.notices()::all);
-        NodeReadiness readiness = new NodeReadiness();
+        NodeReadiness readiness = new NodeReadiness(gate, consensus.majority());
         NodeThreads threads = node.threads();
         MetadataAccess metadata = new MetadataAccess(
                 consensus.metadata(),
@@ -121,7 +122,8 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         NodeAddress bound = node.resources()
                 .add(Listeners.clients(config, shared.api(), handlers, threads, node.budgets()))
                 .address();
-        servePeers(node, storage, consensus, gate, kafkaAddress);
+        long incarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+        servePeers(node, storage, consensus, gate, kafkaAddress, incarnation);
         NodeAddress address = config.addresses().advertised().orElse(bound);
         LOG.info(
                 "node {} serves clients at {} (bound to {}) and nodes at {}",
@@ -130,7 +132,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 bound,
                 config.addresses().raftAdvertised());
         node.monitoring().ifPresent(monitoring -> monitoring.serve(gate, readiness, handlers, storage));
-        return new Serving(gate, readiness, address, kafkaAddress);
+        return new Serving(gate, readiness, address, kafkaAddress, incarnation);
     }
 
     /**
@@ -142,10 +144,10 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
             Storage storage,
             Consensus consensus,
             ServingGate gate,
-            Optional<NodeAddress> kafkaAddress) {
+            Optional<NodeAddress> kafkaAddress,
+            long incarnation) {
         NodeConfig config = node.config();
         PeerPort port = consensus.host().peers().port();
-        long incarnation = incarnation();
         var heartbeats = new HeartbeatSender(
                 config.timing().liveness().heartbeatInterval(),
                 () -> new PeerLinks.Beat(
@@ -333,11 +335,6 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
             }
         }
         return new ReportedLeaders.Report(true, epochs);
-    }
-
-    /** Returns a random number that identifies this run of the node, so that other nodes can detect a restart. */
-    private static long incarnation() {
-        return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     }
 
     private static String version() {

@@ -138,7 +138,14 @@ final class TestCluster implements AutoCloseable {
 
     /** Starts one node without waiting for it. */
     Node launch(int nodeId) throws NodeStartException {
-        Node node = Node.start(config(nodeId), FAIL);
+        return launch(nodeId, Map.of());
+    }
+
+    /** @param own settings that apply only to this run of the node */
+    Node launch(int nodeId, Map<String, String> own) throws NodeStartException {
+        Map<String, String> settings = settings(nodeId);
+        settings.putAll(own);
+        Node node = Node.start(NodeConfig.of(settings), FAIL);
         running.put(nodeId, new Running(node, new TestClient(node.address())));
         return node;
     }

@@ -1,5 +1,6 @@
 package io.raftlog.demo;
 
+import io.raftlog.protocol.Severity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -76,7 +77,7 @@ class DiskFaultsTest {
                 writing.assertEverythingIsThereOnce();
                 awaitCaughtUp(cluster);
                 assertThat(notices(cluster)).singleElement().satisfies(notice -> {
-                    assertThat(notice.resolved()).isTrue();
+                    assertThat(notice.severity()).isEqualTo(Severity.RESOLVED);
                     assertThat(notice.message()).contains("stopped itself", "No space left on device");
                 });
             }
@@ -101,7 +102,7 @@ class DiskFaultsTest {
 
                 await().atMost(DiskCluster.TIMEOUT)
                         .until(() -> notices(cluster).stream()
-                                .anyMatch(notice -> notice.code() == ErrorCode.STORAGE_FULL && !notice.resolved()));
+                                .anyMatch(notice -> notice.code() == ErrorCode.STORAGE_FULL && notice.severity() == Severity.PROBLEM));
                 writing.assertEverythingIsThereOnce();
                 assertThat(writing.longestPause()).isLessThan(ONE_FAILOVER);
                 assertThat(cluster.nodes.node(FAULTY_NODE).state()).isEqualTo(NodeState.RUNNING);

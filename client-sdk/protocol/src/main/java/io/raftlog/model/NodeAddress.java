@@ -22,6 +22,8 @@ public record NodeAddress(String host, int port) {
     private static final Pattern HOST_AND_PORT =
             Pattern.compile("(\\[(?<ipv6>[^\\[\\]\\s]+)]|(?<host>[^\\[\\]:/\\s]+)):(?<port>[0-9]{1,9})");
 
+    private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.[0-9]+){3}|::1|0:0:0:0:0:0:0:1");
+
     public NodeAddress {
         if (host.isBlank()) {
             throw new IllegalArgumentException("host is empty");
@@ -80,6 +82,11 @@ public record NodeAddress(String host, int port) {
                                     : "a name has letters, digits and inner hyphens, with single dots between its parts, of"
                                             + " which the last begins with a letter"));
         }
+    }
+
+    /** Whether the host is {@code localhost} or a loopback address. Names are not resolved. */
+    public boolean isLoopback() {
+        return LOOPBACK.matcher(host).matches();
     }
 
     private @Nullable String hostOfUri() {

@@ -115,6 +115,8 @@ public enum ErrorCode {
             "Some nodes of the cluster run a version that does not support this, or may be downgraded to one."),
     PORT_UNREACHABLE(4020, false, NO_REQUEST, "A node is unreachable at its advertised address."),
     COORDINATOR_FAILED(4021, false, NO_REQUEST, "The group coordinator failed to start."),
+    NO_MAJORITY(4030, false, NO_REQUEST, "The node has no contact with a majority of the nodes, so it is not ready."),
+    LISTENER_MISSING(4031, false, NO_REQUEST, "The node lacks a listener that another node has."),
 
     TIMED_OUT(5001, true, UNKNOWN, "The request timed out; it may have taken effect."),
     NOT_SENT(5002, true, DID_NOT_HAPPEN, "The deadline passed before anything was sent."),

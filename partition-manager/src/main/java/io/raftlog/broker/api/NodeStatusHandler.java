@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.liveness.PeerHealth;
 import io.raftlog.broker.runtime.Protos;
@@ -83,7 +84,8 @@ public final class NodeStatusHandler {
                     .setCode(notice.code().id())
                     .setMessage(notice.message())
                     .setHint(notice.hint())
-                    .setOver(notice.over());
+                    .setOver(notice.severity() == Severity.RESOLVED)
+.setWarning(notice.severity() == Severity.WARNING);
         }
         for (PeerHealth peer : peers.get()) {
             response.addPeersBuilder()

@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -56,7 +57,7 @@ public final class ServingGate {
 
     private Refusal starting() {
         return notices.get().stream()
-                .filter(notice -> !notice.over())
+                .filter(notice -> notice.severity() == Severity.PROBLEM)
                 .findFirst()
                 .map(notice ->
                         new Refusal(ErrorCode.NOT_READY, "the node is starting: " + notice.message(), notice.hint()))

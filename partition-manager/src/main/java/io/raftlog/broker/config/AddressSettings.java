@@ -23,7 +23,6 @@ final class AddressSettings {
 
     private static final String WILDCARD = "0.0.0.0";
     private static final Set<String> WILDCARDS = Set.of(WILDCARD, "::", "0:0:0:0:0:0:0:0");
-    private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.[0-9]+){3}|::1|0:0:0:0:0:0:0:1");
     private static final Pattern NUMERIC = Pattern.compile("[0-9]+(\\.[0-9]+){3}|.*:.*");
 
     private final Map<String, ConfigSource.Setting> settings;
@@ -55,13 +54,13 @@ final class AddressSettings {
      */
     Optional<NodeAddress> advertised(String advertised, String key, NodeAddress listen, String audience)
             throws NodeStartException {
-        String own = raftAdvertised().host();
+        NodeAddress own = raftAdvertised();
         Optional<NodeAddress> set = address(advertised);
         if (set.isEmpty()
                 && WILDCARDS.contains(listen.host())
                 && listen.port() != 0
-                && !LOOPBACK.matcher(own).matches()) {
-            return Optional.of(new NodeAddress(own, listen.port()));
+                && !own.isLoopback()) {
+            return Optional.of(new NodeAddress(own.host(), listen.port()));
         }
         requireReachable(set.orElse(listen), advertised, set.isPresent() ? advertised : key, audience);
         return set;
@@ -96,7 +95,7 @@ final class AddressSettings {
      */
     private static String bindHost(NodeAddress address) {
         return NUMERIC.matcher(address.host()).matches()
-                        || LOOPBACK.matcher(address.host()).matches()
+                        || address.isLoopback()
                 ? address.host()
                 : WILDCARD;
     }
@@ -114,7 +113,7 @@ final class AddressSettings {
                 throw new IllegalArgumentException("\"" + address + "\": the wildcard address cannot be connected to");
             }
             address.requireDialableHost();
-            if (LOOPBACK.matcher(address.host()).matches() && hasOtherMachines()) {
+            if (address.isLoopback() && hasOtherMachines()) {
                 throw new IllegalArgumentException(
                         "\"" + address + "\": other machines cannot reach a loopback address");
             }
@@ -129,7 +128,7 @@ final class AddressSettings {
     private boolean hasOtherMachines() {
         return founding.stream()
                 .filter(member -> member.nodeId() != nodeId)
-                .anyMatch(member -> !LOOPBACK.matcher(member.address().host()).matches());
+                .anyMatch(member -> !member.address().isLoopback());
     }
 
     Optional<NodeAddress> address(String key) {

@@ -21,13 +21,13 @@ public final class ConfigKeys {
     static final String DATA_DIR = "data.dir";
     static final String CLUSTER_NODES = "cluster.nodes";
     public static final String LISTEN = "listen";
-    static final String ADVERTISED = "advertised";
+    public static final String ADVERTISED = "advertised";
     public static final String KAFKA_LISTEN = "kafka.listen";
-    static final String KAFKA_ADVERTISED = "kafka.advertised";
+    public static final String KAFKA_ADVERTISED = "kafka.advertised";
     public static final String HTTP_LISTEN = "http.listen";
     static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
     public static final String RAFT_LISTEN = "raft.listen";
-    static final String RAFT_ADVERTISED = "raft.advertised";
+    public static final String RAFT_ADVERTISED = "raft.advertised";
     static final String DEFAULT_PARTITIONS = "default.partitions";
     static final String DEFAULT_REPLICATION_FACTOR = "default.replication.factor";
     public static final String MAX_REPLICAS = "max.replicas";

@@ -27,7 +27,7 @@ final class StatusGauges {
     private StatusGauges() {}
 
     static void ofNode(Gauges gauges, GetNodeStatusResponse status) {
-        gauges.set("raftlog.node.ready", "Whether this node serves clients", status.getReady() ? 1 : 0);
+        gauges.set("raftlog.node.ready", "Whether this node is ready for clients", status.getReady() ? 1 : 0);
         gauges.set(
                 "raftlog.build.info",
                 "Always 1; the labels show the raftlog and Java versions",
@@ -36,7 +36,7 @@ final class StatusGauges {
                 "raftlog.node.notices",
                 "Notices that need an operator's attention, by error code",
                 status.getNoticesList().stream()
-                        .filter(notice -> !notice.getOver())
+                        .filter(notice -> !notice.getOver() && !notice.getWarning())
                         .collect(Collectors.groupingBy(
                                 notice -> Tags.of(
                                         "code",
@@ -87,7 +87,7 @@ final class StatusGauges {
                 .collect(Collectors.groupingBy(NodeInfo::getState, Collectors.counting()));
         gauges.set(
                 "raftlog.nodes",
-                "Nodes of the cluster, by state",
+                "Registered nodes of the cluster, running or not, by membership state",
                 Arrays.stream(NodeInfo.State.values())
                         .filter(state -> state != NodeInfo.State.UNRECOGNIZED)
                         .collect(Collectors.toMap(

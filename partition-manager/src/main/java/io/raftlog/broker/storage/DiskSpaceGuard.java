@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.StatusNotice;
@@ -138,7 +139,7 @@ public final class DiskSpaceGuard {
     }
 
     public List<StatusNotice> notices() {
-        return low ? List.of(new StatusNotice(ErrorCode.STORAGE_FULL, message(), hint(), false)) : List.of();
+        return low ? List.of(new StatusNotice(ErrorCode.STORAGE_FULL, message(), hint(), Severity.PROBLEM)) : List.of();
     }
 
     private String message() {

@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.CrashLoopGuard;
 import io.raftlog.broker.halt.HaltNote;
@@ -54,7 +55,7 @@ public record HaltHistory(HaltNotes notes, Optional<HaltNote> before) {
 
     public List<StatusNotice> notices() {
         return before.filter(HaltHistory::isRecent).stream()
-                .map(note -> new StatusNotice(note.code(), note.message(), "", true))
+                .map(note -> new StatusNotice(note.code(), note.message(), "", Severity.RESOLVED))
                 .toList();
     }
 }

@@ -2,6 +2,7 @@ package io.raftlog.broker.storage;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.common.FileTree;
 import io.raftlog.protocol.ErrorCode;
@@ -53,7 +54,7 @@ public final class NativeCodecs {
                         ErrorCode.UNSUPPORTED_BATCH,
                         "node " + nodeId + ": " + e.getMessage() + "; it refuses such batches",
                         CodecUnavailableException.HINT,
-                        false));
+                        Severity.PROBLEM));
             }
         }
         deleteLoadedLibraries();

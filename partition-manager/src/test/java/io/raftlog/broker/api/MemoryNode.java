@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.NodeLevels;
@@ -168,7 +169,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 this,
                 metadata,
                 () -> true,
-                () -> List.of(new StatusNotice(ErrorCode.STORAGE_FULL, "it is full", "free space", false)),
+                () -> List.of(new StatusNotice(ErrorCode.STORAGE_FULL, "it is full", "free space", Severity.PROBLEM)),
                 List::of,
                 () -> Map.of(partitions.keySet().iterator().next(), "its log is short"),
                 clock);

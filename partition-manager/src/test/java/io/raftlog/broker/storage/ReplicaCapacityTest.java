@@ -25,6 +25,13 @@ class ReplicaCapacityTest {
     }
 
     @Test
+    void theConfiguredLimitCapsTheCapacityThatIsLogged() {
+        assertThat(of(MANY, MANY, LARGE).atMost(1_000).replicas()).isEqualTo(1_000);
+        assertThat(of(MANY, MANY, LARGE).atMost(1_000).limit()).contains("max.replicas");
+        assertThat(of(1_960, MANY, LARGE).atMost(1_000).replicas()).isEqualTo(300);
+    }
+
+    @Test
     void theCapacityIsAtLeastOne() {
         assertThat(of(10, 10, 10).replicas()).isEqualTo(1);
     }

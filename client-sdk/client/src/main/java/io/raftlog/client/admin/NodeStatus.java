@@ -9,7 +9,7 @@ import java.util.OptionalInt;
  *
  * <p>Immutable.
  *
- * @param ready whether the node serves clients, which requires up-to-date metadata and all replicas to be open
+ * @param ready whether the node serves clients, has contact with a majority, and has opened all its replicas
  * @param metadataLeader the leader of the metadata group, as far as this node knows
  * @param notices the problems that the node reports about itself
  * @param peers the node's view of the other nodes

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.placement;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.MetadataImage;
@@ -38,6 +39,6 @@ public final class MetadataVoterStatus {
                         "node " + nodeId
                                 + " is not a voter of the metadata group yet: it will be once it has caught up",
                         "no action is needed, but do not stop another node until then",
-                        false));
+                        Severity.PROBLEM));
     }
 }

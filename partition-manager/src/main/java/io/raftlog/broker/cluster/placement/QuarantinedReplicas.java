@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.placement;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.MetadataImage;
@@ -71,7 +72,7 @@ public final class QuarantinedReplicas {
                 ErrorCode.REPLICA_QUARANTINED,
                 rebuild.map(step -> what + "; " + progress(step)).orElse(what),
                 rebuild.isPresent() ? "no action is needed; see the progress: raftlog partition list" : hint(),
-                false);
+                Severity.PROBLEM);
     }
 
     private static String progress(Reassignment rebuild) {

@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.runtime.StatusNotice;
@@ -138,7 +139,7 @@ final class CoordinatorLifecycle implements MetadataLeadership {
                         ErrorCode.COORDINATOR_FAILED,
                         "consumer groups do not work: their coordinator does not start on this node: " + reason,
                         "see the node's log; stop the node, and another one will coordinate them",
-                        false));
+                        Severity.PROBLEM));
     }
 
     /**

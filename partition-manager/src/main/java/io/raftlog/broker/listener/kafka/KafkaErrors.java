@@ -100,6 +100,8 @@ final class KafkaErrors {
                     STOPPED_REPEATEDLY,
                     ENTRY_INAPPLICABLE,
                     CLOCK_APART,
+                    NO_MAJORITY,
+                    LISTENER_MISSING,
                     METADATA_BEHIND,
                     PORT_UNREACHABLE,
                     COORDINATOR_FAILED,

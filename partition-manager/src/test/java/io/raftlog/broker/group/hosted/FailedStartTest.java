@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.protocol.Severity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.runtime.StatusNotice;
@@ -27,7 +28,7 @@ class FailedStartTest {
         assertThat(reported).singleElement().satisfies(notice -> {
             assertThat(notice.code()).isEqualTo(ErrorCode.COORDINATOR_FAILED);
             assertThat(notice.message()).contains("consumer groups do not work", "LogContext");
-            assertThat(notice.over()).isFalse();
+            assertThat(notice.severity()).isEqualTo(Severity.PROBLEM);
         });
         assertThat(groups.coordinator().notices()).isEmpty();
         assertThat(groups.await(groups.coordinator().list())).isEmpty();

@@ -1,5 +1,6 @@
 package io.raftlog.client.internal.admin;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.QuarantinedReplica;
@@ -71,7 +72,8 @@ final class Descriptions {
     static NodeNotice notice(Notice notice) {
         // A newer node may use error codes that this version does not know.
         ErrorCode code = ErrorCode.ofId(notice.getCode()).orElse(ErrorCode.INTERNAL);
-        return new NodeNotice(code, notice.getMessage(), notice.getHint(), notice.getOver());
+        Severity current = notice.getWarning() ? Severity.WARNING : Severity.PROBLEM;
+        return new NodeNotice(code, notice.getMessage(), notice.getHint(), notice.getOver() ? Severity.RESOLVED : current);
     }
 
     static ReplicaStatus replica(io.raftlog.protocol.v1.ReplicaStatus replica, CachedCluster view) {

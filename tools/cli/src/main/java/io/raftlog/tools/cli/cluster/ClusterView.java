@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.cluster;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
@@ -63,7 +64,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
             return new Node(
                     node.nodeId(),
                     node.address().toString(),
-                    status.ready() ? "ready" : "starting",
+                    HealthView.state(status),
                     status.version(),
                     status.uptime().toMillis(),
                     status.pid(),
@@ -86,7 +87,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
      */
     record Notice(String code, String message, String hint, boolean resolved) {
         static Notice of(NodeNotice notice) {
-            return new Notice(notice.code().label(), notice.message(), notice.hint(), notice.resolved());
+            return new Notice(notice.code().label(), notice.message(), notice.hint(), notice.severity() == Severity.RESOLVED);
         }
     }
 

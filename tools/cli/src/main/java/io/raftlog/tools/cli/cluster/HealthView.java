@@ -1,5 +1,7 @@
 package io.raftlog.tools.cli.cluster;
 
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
@@ -21,6 +23,7 @@ import java.util.stream.Collectors;
  * @param leaderless partitions without a leader that accepts records, as {@code topic/0}
  * @param underReplicated partitions with a replica that is quarantined or whose node is not ready
  * @param reasons why the cluster is not healthy; empty if it is
+ * @param warnings findings that may be intended, and do not make the cluster unhealthy
  * @param notes resolved problems that operators should know about
  * @param versions the reachable nodes by version; there is more than one version during an upgrade
  */
@@ -31,6 +34,7 @@ public record HealthView(
         List<String> leaderless,
         List<String> underReplicated,
         List<String> reasons,
+        List<String> warnings,
         List<String> notes,
         SortedMap<String, List<Integer>> versions) {
     private static final int MAX_LISTED = 5;
@@ -68,7 +72,8 @@ public record HealthView(
                 leaderless,
                 underReplicated,
                 reasons,
-                notices(cluster, true),
+                notices(cluster, Severity.WARNING),
+notices(cluster, Severity.RESOLVED),
                 cluster.nodes().stream()
                         .flatMap(node -> node.status().stream())
                         .collect(Collectors.groupingBy(
@@ -79,14 +84,24 @@ public record HealthView(
 
     /** The result for a cluster that cannot be queried. */
     public static HealthView unknown(String reason) {
-        return new HealthView(false, 0, 0, List.of(), List.of(), List.of(reason), List.of(), new TreeMap<>());
+        return new HealthView(false, 0, 0, List.of(), List.of(), List.of(reason), List.of(), List.of(), new TreeMap<>());
     }
 
-    private static List<String> notices(ClusterDescription cluster, boolean resolved) {
+    /** Describes a node's readiness in a word or two. The node's notices have the details. */
+    static String state(NodeStatus status) {
+        if (status.ready()) {
+            return "ready";
+        }
+        return status.notices().stream().anyMatch(notice -> notice.code() == ErrorCode.NO_MAJORITY)
+                ? "not ready"
+                : "starting";
+    }
+
+    private static List<String> notices(ClusterDescription cluster, Severity severity) {
         return cluster.nodes().stream()
                 .flatMap(node -> node.status().stream())
                 .flatMap(status -> status.notices().stream())
-                .filter(notice -> notice.resolved() == resolved)
+                .filter(notice -> notice.severity() == severity)
                 .map(NodeNotice::message)
                 .toList();
     }
@@ -101,11 +116,11 @@ public record HealthView(
                 reasons.add(
                         "node " + node.nodeId() + " (" + node.address() + ") is unreachable: " + node.unreachable());
             } else if (!node.status().map(NodeStatus::ready).orElse(false)) {
-                reasons.add("node " + node.nodeId() + " (" + node.address() + ") is starting");
+                reasons.add("node " + node.nodeId() + " (" + node.address() + ") is " + state(node.status().orElseThrow()));
             }
         }
         reasons.addAll(suspicions(cluster));
-        reasons.addAll(notices(cluster, false));
+        reasons.addAll(notices(cluster, Severity.PROBLEM));
         return reasons;
     }
 
@@ -160,6 +175,7 @@ public record HealthView(
         List<String> lines = new ArrayList<>();
         lines.add((healthy ? "healthy" : "NOT healthy") + "   " + nodesReady + " of " + nodes + " nodes ready");
         reasons.forEach(reason -> lines.add("  " + reason));
+        warnings.forEach(warning -> lines.add("  warning: " + warning));
         notes.forEach(note -> lines.add("  before: " + note));
         if (versions.size() > 1) {
             versions.forEach((version, running) -> lines.add("  nodes " + running + " run " + version));

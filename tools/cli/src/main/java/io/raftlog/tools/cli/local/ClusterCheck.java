@@ -27,8 +27,6 @@ final class ClusterCheck {
     private final ClientConfig config;
     /** The check runs on a dedicated thread, because connecting to the cluster blocks. */
     private final ExecutorService executor = Executors.newSingleThreadExecutor(DaemonThreads.named("raftlog-health"));
-    /** Created lazily. Confined to the executor. */
-    private @Nullable RaftlogClient client;
 
     private @Nullable CompletableFuture<Node.ClusterHealth> last;
     private long lastNanos;
@@ -51,12 +49,15 @@ final class ClusterCheck {
         return last;
     }
 
+    /**
+     * Uses a new client, as the command does. An idle connection would keep the old IP address of a node that has moved,
+     * and its first call would fail.
+     */
     private HealthView query() {
-        if (client == null) {
-            client = RaftlogClient.connect(config);
+        try (RaftlogClient client = RaftlogClient.connect(config)) {
+            var cluster = client.admin().describeCluster();
+            var topics = client.admin().listTopics();
+            return HealthView.of(cluster.join(), topics.join());
         }
-        var cluster = client.admin().describeCluster();
-        var topics = client.admin().listTopics();
-        return HealthView.of(cluster.join(), topics.join());
     }
 }

@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.topic;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.protocol.Severity;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.CompactionReport;
 import io.raftlog.client.admin.NodeNotice;
@@ -75,9 +76,9 @@ class JsonShapesTest {
                                     OptionalInt.of(2),
                                     List.of(LEADER),
                                     List.of(
-                                            new NodeNotice(ErrorCode.STORAGE_FULL, "it is full", "free space", false),
+                                            new NodeNotice(ErrorCode.STORAGE_FULL, "it is full", "free space", Severity.PROBLEM),
                                             new NodeNotice(
-                                                    ErrorCode.STORAGE_FAILED, "node 2 stopped itself", "", true)),
+                                                    ErrorCode.STORAGE_FAILED, "node 2 stopped itself", "", Severity.RESOLVED)),
                                     List.of(new NodeStatus.Peer(
                                             3, true, Duration.ofMillis(4200), "no connection to 127.0.0.1:9403")),
                                     List.of(),
@@ -281,7 +282,7 @@ class JsonShapesTest {
                         + "\"node 3 (127.0.0.1:9403) is unreachable: refused\",\"it is full\","
                         + "\"1 without a leader that accepts records: orders/1\","
                         + "\"2 with a replica missing: orders/0, orders/1\"],"
-                        + "\"notes\":[\"node 2 stopped itself\"],\"versions\":{\"0.1.0\":[2]}}");
+                        + "\"warnings\":[],\"notes\":[\"node 2 stopped itself\"],\"versions\":{\"0.1.0\":[2]}}");
     }
 
     @Test
@@ -334,7 +335,7 @@ class JsonShapesTest {
     }
 
     @Test
-    void aClusterWithoutTopicsIsHealthyWhenAllNodesAreReady() {
+    void aClusterWithoutTopicsIsHealthyWhenAllNodesAreReadyEvenIfOneWarns() {
         NodeStatus status = new NodeStatus(
                 2,
                 "c1",
@@ -344,7 +345,7 @@ class JsonShapesTest {
                 true,
                 OptionalInt.of(2),
                 List.of(),
-                List.of(),
+List.of(new NodeNotice(ErrorCode.PORT_UNREACHABLE, "no route", "", Severity.WARNING)),
                 List.of(),
                 List.of(),
                 1,
@@ -364,8 +365,9 @@ class JsonShapesTest {
                         List.of(),
                         List.of(),
                         List.of(),
-                        List.of(),
-                        new TreeMap<>(Map.of("0.1.0", List.of(2)))));
+                        List.of("no route"),
+List.of(),
+new TreeMap<>(Map.of("0.1.0", List.of(2)))));
     }
 
     @Test

@@ -1,0 +1,189 @@
+package io.raftlog.broker;
+
+import com.google.protobuf.Empty;
+import io.raftlog.broker.AddressFindings.Cause;
+import io.raftlog.broker.AddressFindings.Fault;
+import io.raftlog.broker.AddressFindings.Report;
+import io.raftlog.broker.NodePort.Kind;
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.listener.grpc.GrpcProbe;
+import io.raftlog.broker.listener.kafka.KafkaProbe;
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.peer.v1.Ping;
+import io.raftlog.protocol.Names;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RaftMember;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Probes the addresses that this node and the other nodes advertise, and exchanges pings with the other nodes. {@link
+ * AddressFindings} decides what is probed and what is reported.
+ *
+ * <p>Thread-safe. Probes block, so the two kinds of check run on separate threads.
+ */
+final class AddressCheck {
+    /** Each node pings the nodes that it reaches, so that they know that it runs and which ports it has. */
+    private static final PeerPort.Method<Ping, Empty> PING =
+            new PeerPort.Method<>("ping", Ping.parser(), Empty.parser());
+
+    private static final Duration INTERVAL = Duration.ofSeconds(2);
+    /** A probe of a client port needs a new connection, so ports that work are probed less often. */
+    private static final Duration CLIENT_PORT_INTERVAL = Duration.ofSeconds(10);
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
+    /** Further ports in a ping are ignored, so that a peer cannot make this node probe without bound. */
+    private static final int MAX_PORTS = 16;
+
+    private final NodeContext node;
+    private final Consensus consensus;
+    private final AddressFindings findings;
+
+    /** Starts serving pings. The node's listeners must be open. */
+    AddressCheck(NodeContext node, Consensus consensus, Serving serving) {
+        this.node = node;
+        this.consensus = consensus;
+        this.findings = findings(node, serving);
+        findings.setMembers(consensus.metadata().members());
+        node.resources().add(consensus.host().peers().port().serveCalls(PING, ping -> {
+            findings.onPing(ping.getNodeId(), decode(ping));
+            return CompletableFuture.completedFuture(Empty.getDefaultInstance());
+        }));
+    }
+
+    private static AddressFindings findings(NodeContext node, Serving serving) {
+        NodeConfig config = node.config();
+        NodeConfig.Addresses addresses = config.addresses();
+        int id = config.nodeId();
+        var raft = new NodePort(id, Kind.RAFT, "", addresses.raftAdvertised());
+        var client = new NodePort(id, Kind.CLIENT, "", serving.address());
+        List<NodePort> own = new ArrayList<>(List.of(client));
+        Map<NodePort, NodeAddress> listen = new HashMap<>(Map.of(raft, addresses.raftListen()));
+        addresses.advertised().ifPresent(set -> listen.put(client, addresses.listen()));
+        config.kafka().ifPresent(kafka -> {
+            var port = new NodePort(id, Kind.KAFKA, "", serving.kafkaAddress().orElseThrow());
+            own.add(port);
+            kafka.advertised().ifPresent(set -> listen.put(port, kafka.listen()));
+        });
+        config.http().ifPresent(http -> own.add(new NodePort(id, Kind.HTTP, "", http)));
+        return new AddressFindings(raft, serving.incarnation(), own, listen, addresses.routes());
+    }
+
+    /** @param admitted whether the cluster has accepted this node */
+    List<StatusNotice> notices(boolean admitted) {
+        return findings.notices(admitted);
+    }
+
+    /** Probes the Raft ports of all nodes, and pings the nodes that respond. Returns the delay before the next check. */
+    Duration checkRaftPorts() {
+        findings.setMembers(consensus.metadata().members());
+        Ping ping = encode(findings.report());
+        for (NodePort port : findings.raftPorts()) {
+            Optional<String> reason =
+                    consensus.host().peers().unreachable(new RaftMember(port.nodeId(), port.address()), movedTo(port));
+            findings.onProbe(port, reason.map(text -> new Fault(Cause.UNREACHABLE, text)));
+            if (reason.isEmpty() && port.nodeId() != ping.getNodeId()) {
+                consensus.host().peers().port().call(port.nodeId(), PING, ping, INTERVAL);
+            }
+        }
+        return INTERVAL;
+    }
+
+    /**
+     * Returns a node's new Raft address if the node has moved to another host. The Raft groups keep the original
+     * address, so the new host is taken from the client address. A ping has that address before the metadata does.
+     */
+    private Optional<NodeAddress> movedTo(NodePort raft) {
+        return findings.clientAddress(raft.nodeId())
+                .or(() -> node.images().latest().node(raft.nodeId()).map(RegisteredNode::clientAddress))
+                .map(client -> new NodeAddress(client.host(), raft.address().port()))
+                .filter(address -> !address.equals(raft.address()));
+    }
+
+    /** Probes the client and Kafka ports. Returns the delay before the next check. */
+    Duration checkClientPorts() throws InterruptedException {
+        for (NodePort port : findings.clientPorts()) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            findings.onProbe(port, probe(port, node.config().clusterId()));
+        }
+        return findings.awaitsConfirmation() ? INTERVAL : CLIENT_PORT_INTERVAL;
+    }
+
+    /** Connects to a client or Kafka port as a client does. Returns empty if the port's node responds. */
+    static Optional<Fault> probe(NodePort port, String clusterId) {
+        // Resolve the name here, because gRPC logs a stack trace for each lookup that fails.
+        var address = new InetSocketAddress(port.address().host(), port.address().port());
+        if (address.isUnresolved()) {
+            return fault(Cause.UNREACHABLE, "this machine cannot resolve the name");
+        }
+        Cause cause = Cause.UNREACHABLE;
+        // A channel's socket is interruptible, so a probe does not delay the node's stop.
+        try (Socket socket = SocketChannel.open().socket()) {
+            socket.connect(address, (int) CONNECT_TIMEOUT.toMillis());
+            cause = Cause.NO_RESPONSE;
+            Optional<String> other = port.kind() == Kind.KAFKA
+                    ? KafkaProbe.mismatch(socket, clusterId, port.nodeId(), RESPONSE_TIMEOUT)
+                    : GrpcProbe.mismatch(address, clusterId, port.nodeId(), RESPONSE_TIMEOUT);
+            return other.flatMap(reason -> fault(Cause.WRONG_NODE, reason));
+        } catch (IOException e) {
+            return fault(cause, e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage());
+        }
+    }
+
+    /** The reason may contain text that an unknown program has sent. */
+    private static Optional<Fault> fault(Cause cause, String reason) {
+        return Optional.of(new Fault(cause, Names.printable(reason)));
+    }
+
+    private Ping encode(Report report) {
+        Ping.Builder ping = Ping.newBuilder().setNodeId(node.config().nodeId()).setIncarnation(report.incarnation());
+        for (NodePort port : report.ports()) {
+            ping.addPortsBuilder()
+                    .setKind(Ping.Kind.valueOf(port.kind().name()))
+                    .setName(port.name())
+                    .setAddress(port.address().toString())
+                    .setFailing(report.failing().contains(port));
+        }
+        return ping.build();
+    }
+
+    /** @throws IllegalArgumentException if an address is invalid */
+    private static Report decode(Ping ping) {
+        List<NodePort> ports = new ArrayList<>();
+        Set<NodePort> failing = new HashSet<>();
+        for (Ping.Port sent : ping.getPortsList().subList(0, Math.min(MAX_PORTS, ping.getPortsCount()))) {
+            // A newer node may have kinds of ports that this version does not know.
+            if (sent.getKind() != Ping.Kind.UNRECOGNIZED) {
+                var port = new NodePort(
+                        ping.getNodeId(),
+                        Kind.valueOf(sent.getKind().name()),
+                        Names.printable(sent.getName()),
+                        NodeAddress.parse(sent.getAddress()));
+                if (port.kind() != Kind.HTTP) {
+                    port.address().requireDialable();
+                }
+                ports.add(port);
+                if (sent.getFailing()) {
+                    failing.add(port);
+                }
+            }
+        }
+        return new Report(ping.getIncarnation(), ports, failing);
+    }
+}

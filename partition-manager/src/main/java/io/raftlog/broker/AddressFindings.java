@@ -1,0 +1,329 @@
+package io.raftlog.broker;
+
+import io.raftlog.broker.NodePort.Kind;
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PeerRoutes;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
+import io.raftlog.raft.RaftMember;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Decides which advertised addresses this node probes, and turns the results and the pings of other nodes into notices.
+ *
+ * <p>A failed probe of another node counts only if that node has sent a ping since the previous one failed. So a node
+ * that is down or restarting causes no notice.
+ *
+ * <p>This class performs no I/O and reads no clock. Thread-safe.
+ */
+final class AddressFindings {
+    /** The number of failed probes without a ping after which a node counts as stopped. */
+    private static final int MAX_PROBES_WITHOUT_PING = 5;
+
+    /**
+     * What a node says about itself in a ping.
+     *
+     * @param incarnation identifies one run of the node
+     * @param ports all its ports except the Raft port
+     * @param failing the ports whose last probe by the node itself has failed
+     */
+    record Report(long incarnation, List<NodePort> ports, Set<NodePort> failing) {}
+
+    /** Why a probe has failed. */
+    record Fault(Cause cause, String reason) {}
+
+    enum Cause {
+        /** No connection was established. */
+        UNREACHABLE(2),
+        /** Another node responds at the address. */
+        WRONG_NODE(2),
+        /** The connection gave no valid response in time. Overload can cause this, so it must last longer. */
+        NO_RESPONSE(5);
+
+        /** How many further probes must fail in the same way. */
+        private final int minConfirmations;
+
+        Cause(int minConfirmations) {
+            this.minConfirmations = minConfirmations;
+        }
+    }
+
+    /** @param pings the number of pings that the node has sent in this incarnation */
+    private record Peer(Report report, long pings) {}
+
+    /**
+     * Consecutive failed probes of a port.
+     *
+     * @param confirmations the repetitions of the fault while the port's node was running
+     * @param pings the node's {@link Peer#pings} at the last probe
+     * @param withoutPing the number of probes since the node's last ping
+     */
+    private record Failure(Fault fault, int attempts, int confirmations, long pings, int withoutPing) {}
+
+    private final NodePort raft;
+    private final long incarnation;
+    private final List<NodePort> own;
+    private final Map<NodePort, NodeAddress> listen;
+    private final PeerRoutes routes;
+
+    /** The Raft ports of the other nodes, by node id. */
+    private final Map<Integer, NodePort> members = new TreeMap<>();
+
+    private final Map<Integer, Peer> peers = new TreeMap<>();
+    private final Map<NodePort, Failure> failures = new LinkedHashMap<>();
+
+    /**
+     * @param raft this node's Raft port
+     * @param own this node's other ports
+     * @param listen the bind address of the Raft port, and of each port that advertises a configured or derived
+     *     address. The remaining ports advertise their bound address, which this node need not probe
+     */
+    AddressFindings(
+            NodePort raft, long incarnation, List<NodePort> own, Map<NodePort, NodeAddress> listen, PeerRoutes routes) {
+        this.raft = raft;
+        this.incarnation = incarnation;
+        this.own = List.copyOf(own);
+        this.listen = Map.copyOf(listen);
+        this.routes = routes;
+    }
+
+    /** Sets the nodes of the cluster, and forgets all others. */
+    synchronized void setMembers(Collection<RaftMember> nodes) {
+        members.clear();
+        nodes.stream()
+                .filter(node -> node.nodeId() != raft.nodeId())
+                .forEach(
+                        node -> members.put(node.nodeId(), new NodePort(node.nodeId(), Kind.RAFT, "", node.address())));
+        peers.keySet().retainAll(members.keySet());
+        failures.keySet().removeIf(port -> !isOwn(port) && !members.containsKey(port.nodeId()));
+    }
+
+    synchronized List<NodePort> raftPorts() {
+        return Stream.concat(Stream.of(raft), members.values().stream()).toList();
+    }
+
+    /** Returns the client and Kafka ports to probe. */
+    synchronized List<NodePort> clientPorts() {
+        return Stream.concat(
+                        own.stream().filter(listen::containsKey),
+                        peerPorts().filter(port -> port.kind() != Kind.HTTP && isMeantForPeers(port)))
+                .toList();
+    }
+
+    /**
+     * A loopback address leads to a different place on each machine, and a node that is reached through a tunnel need
+     * not be reachable directly.
+     */
+    private boolean isMeantForPeers(NodePort port) {
+        NodeAddress known = raftAddress(port);
+        return !port.address().isLoopback() && routes.to(known).equals(known);
+    }
+
+    /** Returns the client address that a node, which may be this one, has in its current or last run. */
+    synchronized Optional<NodeAddress> clientAddress(int nodeId) {
+        return Stream.concat(own.stream(), peerPorts())
+                .filter(port -> port.nodeId() == nodeId && port.kind() == Kind.CLIENT)
+                .map(NodePort::address)
+                .findFirst();
+    }
+
+    /** Returns the content of this node's pings. */
+    synchronized Report report() {
+        return new Report(
+                incarnation, own, own.stream().filter(failures::containsKey).collect(Collectors.toSet()));
+    }
+
+    synchronized void onPing(int nodeId, Report report) {
+        if (!members.containsKey(nodeId)) {
+            return;
+        }
+        Peer before = peers.get(nodeId);
+        boolean restarted = before == null || before.report.incarnation != report.incarnation;
+        if (restarted) {
+            failures.keySet().removeIf(port -> port.nodeId() == nodeId);
+        }
+        peers.put(nodeId, new Peer(report, before == null || restarted ? 1 : before.pings + 1));
+    }
+
+    /** @param result empty if the port's node has responded */
+    synchronized void onProbe(NodePort port, Optional<Fault> result) {
+        // The port may have been replaced while it was probed.
+        if (result.isEmpty() || !(raftPorts().contains(port) || clientPorts().contains(port))) {
+            failures.remove(port);
+            return;
+        }
+        Fault fault = result.get();
+        Peer peer = peers.get(port.nodeId());
+        long pings = peer == null ? 0 : peer.pings;
+        Failure before = failures.get(port);
+        if (before == null || before.fault.cause != fault.cause) {
+            failures.put(port, new Failure(fault, 1, 0, pings, 0));
+        } else if (isOwn(port) || pings != before.pings) {
+            failures.put(port, new Failure(fault, before.attempts + 1, before.confirmations + 1, pings, 0));
+        } else {
+            int withoutPing = before.withoutPing + 1;
+            int confirmations = withoutPing < MAX_PROBES_WITHOUT_PING ? before.confirmations : 0;
+            failures.put(port, new Failure(fault, before.attempts + 1, confirmations, pings, withoutPing));
+        }
+    }
+
+    /** Whether a client or Kafka port has begun to fail so recently that it should be probed again soon. */
+    synchronized boolean awaitsConfirmation() {
+        return failures.entrySet().stream()
+                .anyMatch(each -> each.getKey().kind() != Kind.RAFT
+                        && each.getValue().attempts <= each.getValue().fault.cause.minConfirmations);
+    }
+
+    /** @param admitted whether the cluster has accepted this node; until then, most nodes may still be down */
+    synchronized List<StatusNotice> notices(boolean admitted) {
+        List<StatusNotice> notices = new ArrayList<>();
+        failures.forEach((port, failure) -> {
+            if (failure.confirmations < failure.fault.cause.minConfirmations) {
+                return;
+            }
+            if (isOwn(port)) {
+                notices.add(ownAddress(port, failure.fault));
+            } else if (admitted && !isReportedByItsNode(port)) {
+                notices.add(peerAddress(port, failure.fault));
+            }
+        });
+        if (!admitted) {
+            awaitedNodes().ifPresent(notices::add);
+        }
+        notices.addAll(missingPorts());
+        return notices;
+    }
+
+    private boolean isReportedByItsNode(NodePort port) {
+        Peer peer = peers.get(port.nodeId());
+        return peer != null && peer.report.failing.contains(port);
+    }
+
+    /**
+     * An address on the host of its node's Raft port is in the network that the nodes share, so it must work from here.
+     * Any other address may work only for clients: a container often cannot reach its own published port.
+     */
+    private Severity severity(NodePort port, Fault fault) {
+        boolean inSharedNetwork = !port.address().isLoopback()
+                && port.address().host().equals(raftAddress(port).host());
+        boolean certain = switch (fault.cause) {
+            case UNREACHABLE -> inSharedNetwork || port.kind() == Kind.RAFT;
+            case WRONG_NODE -> inSharedNetwork || isOwn(port);
+            case NO_RESPONSE -> false;
+        };
+        return certain ? Severity.PROBLEM : Severity.WARNING;
+    }
+
+    private StatusNotice ownAddress(NodePort port, Fault fault) {
+        Kind kind = port.kind();
+        if (kind == Kind.RAFT) {
+            return notice(
+                    port,
+                    fault,
+                    "other nodes connect to node " + port.nodeId() + " at " + at(port, fault)
+                            + ", but that address is unreachable: the node listens on " + listen.get(port),
+                    "set raft.listen to an address that the other nodes can reach, or leave it unset; if the machine's"
+                            + " address has changed, see docs/operations.md");
+        }
+        return notice(
+                port,
+                fault,
+                "node " + port.nodeId() + " cannot reach its own " + port.label() + " at " + at(port, fault) + ": check "
+                        + kind.advertisedKey + "; the node listens on " + listen.get(port),
+                "set " + kind.advertisedKey + " to an address that leads to " + kind.listenKey + " of this node"
+                        + (severity(port, fault) == Severity.WARNING
+                                ? "; no action is needed if only clients can reach it, as with a container's published"
+                                        + " port"
+                                : ""));
+    }
+
+    private StatusNotice peerAddress(NodePort port, Fault fault) {
+        Kind kind = port.kind();
+        String keys = kind == Kind.RAFT ? kind.listenKey : kind.listenKey + " and " + kind.advertisedKey;
+        return notice(
+                port,
+                fault,
+                "node " + port.nodeId() + " runs, but node " + raft.nodeId() + " cannot connect to its " + port.label()
+                        + " at " + at(port, fault) + ": check the firewalls and " + keys,
+                "open the port in the firewalls between them, and compare " + keys + " of node " + port.nodeId()
+                        + "; if its name has just got a new address, wait until this machine resolves it");
+    }
+
+    private StatusNotice notice(NodePort port, Fault fault, String message, String hint) {
+        return new StatusNotice(
+                ErrorCode.PORT_UNREACHABLE,
+                port.label() + " of node " + port.nodeId(),
+                message,
+                hint,
+                severity(port, fault));
+    }
+
+    private Optional<StatusNotice> awaitedNodes() {
+        List<String> awaited = new ArrayList<>();
+        members.forEach((id, port) -> {
+            Failure failure = failures.get(port);
+            // A single failure is tolerated, because nodes that start together are briefly unreachable.
+            if (failure != null && failure.attempts > 1) {
+                awaited.add("node " + id + " at " + at(port, failure.fault));
+            }
+        });
+        return awaited.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new StatusNotice(
+                        ErrorCode.PORT_UNREACHABLE,
+                        "node " + raft.nodeId() + " waits for a majority of the nodes in cluster.nodes; no response from "
+                                + String.join(", ", awaited),
+                        "start them; if they run, open their ports in the firewalls, and compare cluster.nodes and"
+                                + " raft.listen on all nodes",
+                        Severity.PROBLEM));
+    }
+
+    /** Reports the ports that another node has and this node lacks. */
+    private List<StatusNotice> missingPorts() {
+        Set<String> labels = own.stream().map(NodePort::label).collect(Collectors.toSet());
+        Map<String, NodePort> missing = new TreeMap<>();
+        peerPorts().filter(port -> !labels.contains(port.label())).forEach(port -> missing.putIfAbsent(port.label(), port));
+        return missing.values().stream().map(this::missingPort).toList();
+    }
+
+    private StatusNotice missingPort(NodePort other) {
+        boolean kafka = other.kind() == Kind.KAFKA;
+        return new StatusNotice(
+                ErrorCode.LISTENER_MISSING,
+                other.label(),
+                "node " + raft.nodeId() + " has no " + other.label() + " (" + other.kind().listenKey + "), but node "
+                        + other.nodeId() + " has: "
+                        + (kafka
+                                ? "Kafka clients cannot reach the partitions that it leads"
+                                : "it serves no health checks and metrics"),
+                "set " + other.kind().listenKey + " on node " + raft.nodeId() + " as on node " + other.nodeId()
+                        + ", and restart it",
+                kafka ? Severity.PROBLEM : Severity.WARNING);
+    }
+
+    private Stream<NodePort> peerPorts() {
+        return peers.values().stream().flatMap(peer -> peer.report.ports.stream());
+    }
+
+    private NodeAddress raftAddress(NodePort port) {
+        return members.getOrDefault(port.nodeId(), raft).address();
+    }
+
+    private boolean isOwn(NodePort port) {
+        return port.nodeId() == raft.nodeId();
+    }
+
+    private static String at(NodePort port, Fault fault) {
+        return port.address() + " (" + fault.reason + ")";
+    }
+}

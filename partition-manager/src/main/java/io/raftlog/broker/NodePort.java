@@ -1,0 +1,36 @@
+package io.raftlog.broker;
+
+import io.raftlog.broker.config.ConfigKeys;
+import io.raftlog.model.NodeAddress;
+
+/**
+ * A port of a node.
+ *
+ * <p>Immutable.
+ *
+ * @param name the name of a Kafka listener; empty for the default listener and for the other kinds
+ * @param address the advertised address. The HTTP port is not advertised, so this is its bound address
+ */
+record NodePort(int nodeId, Kind kind, String name, NodeAddress address) {
+    enum Kind {
+        RAFT("Raft port", ConfigKeys.RAFT_LISTEN, ConfigKeys.RAFT_ADVERTISED),
+        CLIENT("client port", ConfigKeys.LISTEN, ConfigKeys.ADVERTISED),
+        KAFKA("Kafka port", ConfigKeys.KAFKA_LISTEN, ConfigKeys.KAFKA_ADVERTISED),
+        HTTP("HTTP port", ConfigKeys.HTTP_LISTEN, ConfigKeys.HTTP_LISTEN);
+
+        private final String label;
+        final String listenKey;
+        final String advertisedKey;
+
+        Kind(String label, String listenKey, String advertisedKey) {
+            this.label = label;
+            this.listenKey = listenKey;
+            this.advertisedKey = advertisedKey;
+        }
+    }
+
+    /** Names the port in messages. The ports of different nodes that serve the same callers have the same label. */
+    String label() {
+        return name.isEmpty() ? kind.label : kind.label + " \"" + name + "\"";
+    }
+}

@@ -1,0 +1,49 @@
+package io.raftlog.broker.cluster.liveness;
+
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * Detects that this node receives no heartbeats from a majority of the metadata group. Such a node cannot know whether
+ * its metadata is up to date. The result is only reported: it affects neither requests nor elections.
+ *
+ * <p>Thread-safe.
+ *
+ * @param voters the voters of the metadata group as this node knows them; empty if it has no replica
+ * @param peers the state of the other registered nodes
+ */
+public record MajorityContact(int nodeId, Supplier<Set<Integer>> voters, Supplier<List<PeerHealth>> peers) {
+    /** This timeout is long enough that a lost connection can be reopened without a change of readiness. */
+    static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** Returns the notice that the contact is lost; empty while this node has contact with a majority. */
+    public Optional<StatusNotice> lost() {
+        Set<Integer> all = voters.get();
+        List<PeerHealth> others =
+                peers.get().stream().filter(peer -> all.contains(peer.nodeId())).toList();
+        List<PeerHealth> silent = others.stream()
+                .filter(peer -> peer.state() != PeerHealth.State.HEARD && peer.heartbeatAgeMs() >= TIMEOUT.toMillis())
+                .toList();
+        int inContact = others.size() - silent.size() + (all.contains(nodeId) ? 1 : 0);
+        // A founder is not monitored until it registers, so the first node of a new cluster has no silent peer.
+        if (silent.isEmpty() || inContact > all.size() / 2) {
+            return Optional.empty();
+        }
+        return Optional.of(new StatusNotice(
+                ErrorCode.NO_MAJORITY,
+                "node " + nodeId + " has no contact with a majority of the " + all.size() + " nodes: no heartbeat from "
+                        + silent.stream()
+                                .map(peer -> "node " + peer.nodeId() + " for " + peer.heartbeatAgeMs() / 1_000 + " s")
+                                .collect(Collectors.joining(", ")),
+                "start those nodes, or repair the network; do not restart this node. If their data is gone, see"
+                        + " docs/operations.md, \"A majority is lost\"",
+                Severity.PROBLEM));
+    }
+}
