@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.runtime.GroupNames;
 import java.util.Set;
 import io.raftlog.raft.RaftGroupMembership;
 import io.raftlog.broker.cluster.liveness.MajorityContact;
@@ -70,6 +71,8 @@ record Consensus(
         NodeConfig config = node.config();
         LatestMetadata images = node.images();
         UUID metadataGroupId = HostedMetadataGroup.groupIdOf(config.clusterId());
+        GroupNames.LOG.setMetadataGroup(metadataGroupId);
+        images.listen(GroupNames.LOG::update);
         RaftHost host = startRaft(node, storage, metadataGroupId, leadership);
         MetadataFreshness freshness =
                 new MetadataFreshness(() -> images.latest().version(), System::nanoTime);
