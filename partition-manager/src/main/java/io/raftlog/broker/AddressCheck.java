@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import java.util.Objects;
 import com.google.protobuf.Empty;
 import io.raftlog.broker.AddressFindings.Cause;
 import io.raftlog.broker.AddressFindings.Fault;
@@ -74,10 +75,11 @@ final class AddressCheck {
         List<NodePort> own = new ArrayList<>(List.of(client));
         Map<NodePort, NodeAddress> listen = new HashMap<>(Map.of(raft, addresses.raftListen()));
         addresses.advertised().ifPresent(set -> listen.put(client, addresses.listen()));
-        config.kafka().ifPresent(kafka -> {
-            var port = new NodePort(id, Kind.KAFKA, "", serving.kafkaAddress().orElseThrow());
+        config.kafka().stream().flatMap(kafka -> kafka.listeners().stream()).forEach(listener -> {
+            String name = listener.name().equals(NodeConfig.Listener.DEFAULT) ? "" : listener.name();
+            var port = new NodePort(id, Kind.KAFKA, name, Objects.requireNonNull(serving.kafkaAddresses().get(listener.name())));
             own.add(port);
-            kafka.advertised().ifPresent(set -> listen.put(port, kafka.listen()));
+            listener.advertised().ifPresent(set -> listen.put(port, listener.listen()));
         });
         config.http().ifPresent(http -> own.add(new NodePort(id, Kind.HTTP, "", http)));
         return new AddressFindings(raft, serving.incarnation(), own, listen, addresses.routes());

@@ -113,9 +113,9 @@ public final class Node implements AutoCloseable {
         return serving.address();
     }
 
-    /** Returns the address that Kafka clients connect to; empty if this node has no Kafka listener. */
+    /** Returns the advertised address of the first Kafka listener; empty if this node has none. */
     public Optional<NodeAddress> kafkaAddress() {
-        return serving.kafkaAddress();
+        return serving.kafkaAddresses().values().stream().findFirst();
     }
 
     /** The address for health checks and metrics; empty if the node has no HTTP listener. */

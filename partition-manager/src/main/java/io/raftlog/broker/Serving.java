@@ -1,5 +1,7 @@
 package io.raftlog.broker;
 
+import java.util.List;
+import java.util.LinkedHashMap;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.BatchValidation;
@@ -69,10 +71,10 @@ import org.slf4j.LoggerFactory;
  *
  * @param gate opened when the node is ready for requests
  * @param address the advertised address of the client listener
- * @param kafkaAddress the advertised address of the Kafka listener; empty if there is none
+ * @param kafkaAddresses the advertised address of each Kafka listener, by name, in the order of the configuration
  * @param incarnation a random number that identifies this run of the node, so that other nodes can detect a restart
  */
-record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, Optional<NodeAddress> kafkaAddress, long incarnation) {
+record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, Map<String, NodeAddress> kafkaAddresses, long incarnation) {
     private static final Logger LOG = LoggerFactory.getLogger(Serving.class);
     private static final Duration READ_INDEX_TIMEOUT = Duration.ofSeconds(5);
     /** How long a produce request waits for a partition leader. This is longer than a typical election. */
@@ -116,14 +118,15 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 commands,
                 transactionGate);
         Handlers handlers = handlers(node, storage, consensus, logs, shared);
-        Optional<NodeAddress> kafkaAddress = config.kafka().isEmpty()
-                ? Optional.empty()
-                : Optional.of(startKafka(config.kafka().get(), node, consensus, handlers, shared));
+        Map<String, NodeAddress> kafkaAddresses = new LinkedHashMap<>();
+        for (NodeConfig.Listener each : config.kafka().map(NodeConfig.KafkaListenerConfig::listeners).orElse(List.of())) {
+            kafkaAddresses.put(each.name(), startKafka(each, node, consensus, handlers, shared));
+        }
         NodeAddress bound = node.resources()
                 .add(Listeners.clients(config, shared.api(), handlers, threads, node.budgets()))
                 .address();
         long incarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-        servePeers(node, storage, consensus, gate, kafkaAddress, incarnation);
+        servePeers(node, storage, consensus, gate, kafkaAddresses, incarnation);
         NodeAddress address = config.addresses().advertised().orElse(bound);
         LOG.info(
                 "node {} serves clients at {} (bound to {}) and nodes at {}",
@@ -132,7 +135,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 bound,
                 config.addresses().raftAdvertised());
         node.monitoring().ifPresent(monitoring -> monitoring.serve(gate, readiness, handlers, storage));
-        return new Serving(gate, readiness, address, kafkaAddress, incarnation);
+        return new Serving(gate, readiness, address, kafkaAddresses, incarnation);
     }
 
     /**
@@ -144,7 +147,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
             Storage storage,
             Consensus consensus,
             ServingGate gate,
-            Optional<NodeAddress> kafkaAddress,
+            Map<String, NodeAddress> kafkaAddresses,
             long incarnation) {
         NodeConfig config = node.config();
         PeerPort port = consensus.host().peers().port();
@@ -156,7 +159,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                         node.clock().ownMillis(),
                         consensus.freshness().ownVersion(),
                         leaderships(storage.replicas()),
-                        kafkaAddress,
+                        kafkaAddresses,
                         Format.NEWEST_LEVEL));
         node.resources().add(consensus.quorum().serve());
         node.resources().add(RaftPortLinks.servePreVotes(port, consensus.liveness()::handlePreVote));
@@ -264,9 +267,9 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
                 new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, clock));
     }
 
-    /** Starts the Kafka listener and returns its advertised address. */
+    /** Starts a Kafka listener and returns its advertised address. */
     private static NodeAddress startKafka(
-            NodeConfig.KafkaListenerConfig settings,
+            NodeConfig.Listener settings,
             NodeContext node,
             Consensus consensus,
             Handlers handlers,
@@ -276,6 +279,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, O
         CompletableFuture<NodeAddress> address = new CompletableFuture<>();
         var backend = new KafkaBackend(
                 node.config(),
+                settings.name(),
                 address::join,
                 shared.api(),
                 handlers,

@@ -278,7 +278,8 @@ final class TestCluster implements AutoCloseable {
         return port("raft", nodeId);
     }
 
-    private int port(String listener, int nodeId) {
+    /** Returns a free port, which stays the same for this listener of the node. */
+    int port(String listener, int nodeId) {
         return ports.computeIfAbsent(listener + nodeId, key -> freePort());
     }
 

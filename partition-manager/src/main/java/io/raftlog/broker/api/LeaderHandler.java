@@ -83,9 +83,9 @@ public final class LeaderHandler {
         return liveness.suspects(node);
     }
 
-    /** The Kafka address of another node; empty if that node is suspected or has no Kafka listener. */
-    public Optional<NodeAddress> kafkaAddress(int node) {
-        return liveness.kafkaAddress(node);
+    /** See {@link Liveness#kafkaAddress}. */
+    public Optional<NodeAddress> kafkaAddress(int node, String listener) {
+        return liveness.kafkaAddress(node, listener);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.raftlog.broker.config;
 
+import java.util.ArrayList;
 import static io.raftlog.broker.config.ConfigSource.broken;
 
 import io.raftlog.model.NodeAddress;
@@ -41,28 +42,49 @@ final class AddressSettings {
         NodeAddress listen = address(ConfigKeys.LISTEN).orElse(new NodeAddress(bindHost(raft), CLIENT_PORT));
         return new NodeConfig.Addresses(
                 listen,
-                advertised(ConfigKeys.ADVERTISED, ConfigKeys.LISTEN, listen, "clients"),
+                advertised(address(ConfigKeys.ADVERTISED), ConfigKeys.ADVERTISED, ConfigKeys.LISTEN, listen, "clients", false),
                 address(ConfigKeys.RAFT_LISTEN).orElse(new NodeAddress(bindHost(raft), raft.port())),
                 raft,
                 PeerRoutes.parse(text(ConfigKeys.PEER_ROUTES)));
     }
 
+    List<NodeConfig.Listener> kafkaListeners() throws NodeStartException {
+        Map<String, NodeAddress> bound = ListenerList.parse(text(ConfigKeys.KAFKA_LISTEN));
+        Map<String, NodeAddress> set = ListenerList.parse(text(ConfigKeys.KAFKA_ADVERTISED));
+        for (String name : set.keySet()) {
+            if (!bound.containsKey(name)) {
+                throw broken(
+                        place(ConfigKeys.KAFKA_ADVERTISED) + ConfigKeys.KAFKA_ADVERTISED + " has an address for the listener \"" + name
+                                + "\", but " + ConfigKeys.KAFKA_LISTEN + " has only " + bound.keySet(),
+                        "use the same names in both, as in name://host:port");
+            }
+        }
+        List<NodeConfig.Listener> listeners = new ArrayList<>();
+        for (Map.Entry<String, NodeAddress> each : bound.entrySet()) {
+            String name = each.getKey();
+            // A named listener may serve only the machine that runs the containers of all nodes.
+            boolean mayBeLoopback = !name.equals(NodeConfig.Listener.DEFAULT);
+            listeners.add(new NodeConfig.Listener(name, each.getValue(), advertised(Optional.ofNullable(set.get(name)),
+                    ConfigKeys.KAFKA_ADVERTISED, ConfigKeys.KAFKA_LISTEN, each.getValue(), "Kafka clients", mayBeLoopback)));
+        }
+        return List.copyOf(listeners);
+    }
+
     /**
      * The advertised address of a client listener; empty to advertise the bound address.
      *
-     * @param listen the bind address; port 0 is any free port
+     * @param set the address that the key {@code advertised} gives the listener
+     * @param listen the bind address, from {@code key}; port 0 is any free port
      */
-    Optional<NodeAddress> advertised(String advertised, String key, NodeAddress listen, String audience)
+    private Optional<NodeAddress> advertised(Optional<NodeAddress> set, String advertised, String key, NodeAddress listen, String audience, boolean mayBeLoopback)
             throws NodeStartException {
         NodeAddress own = raftAdvertised();
-        Optional<NodeAddress> set = address(advertised);
-        if (set.isEmpty()
-                && WILDCARDS.contains(listen.host())
-                && listen.port() != 0
-                && !own.isLoopback()) {
+        if (set.isEmpty() && WILDCARDS.contains(listen.host()) && listen.port() != 0 && !own.isLoopback()) {
             return Optional.of(new NodeAddress(own.host(), listen.port()));
         }
-        requireReachable(set.orElse(listen), advertised, set.isPresent() ? advertised : key, audience);
+        if (!(mayBeLoopback && set.orElse(listen).isLoopback())) {
+            requireReachable(set.orElse(listen), advertised, set.isPresent() ? advertised : key, audience);
+        }
         return set;
     }
 

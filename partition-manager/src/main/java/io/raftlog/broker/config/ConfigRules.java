@@ -66,6 +66,14 @@ final class ConfigRules {
         });
     }
 
+    static ConfigDef.Validator listenAddresses() {
+        return rule("host:port,name://host:port,..", ListenerList::parse);
+    }
+
+    static ConfigDef.Validator dialableAddresses() {
+        return rule("host:port,name://host:port,..", value -> ListenerList.parse(value).values().forEach(NodeAddress::requireDialable));
+    }
+
     static ConfigDef.Validator replicationFactor() {
         return rule("1, 3 or 5", value -> {
             if (!value.equals("1") && !value.equals("3") && !value.equals("5")) {

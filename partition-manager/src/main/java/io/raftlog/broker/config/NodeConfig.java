@@ -62,15 +62,24 @@ public record NodeConfig(
             PeerRoutes routes) {}
 
     /**
-     * The port for Kafka clients.
+     * The ports for Kafka clients.
      *
-     * @param listen the bind address; the port may be 0
-     * @param advertised the address advertised to clients; empty: the bound address
+     * @param listeners at least one
      * @param createsTopics whether a topic is created when a client requests one that does not exist
      * @param maxRequestBytes the maximum size of one request
      */
-    public record KafkaListenerConfig(
-            NodeAddress listen, Optional<NodeAddress> advertised, boolean createsTopics, int maxRequestBytes) {}
+    public record KafkaListenerConfig(List<Listener> listeners, boolean createsTopics, int maxRequestBytes) {}
+
+    /**
+     * One port for Kafka clients. Its clients are told the addresses of the other nodes' listeners with the same name.
+     *
+     * @param listen the bind address; the port may be 0
+     * @param advertised the address advertised to clients; empty: the bound address
+     */
+    public record Listener(String name, NodeAddress listen, Optional<NodeAddress> advertised) {
+        /** The name of the listener that the configuration does not name. */
+        public static final String DEFAULT = "default";
+    }
 
     public record TopicDefaults(int partitions, int replicationFactor) {}
 
@@ -278,13 +287,11 @@ public record NodeConfig(
         }
 
         private Optional<KafkaListenerConfig> kafka(AddressSettings addresses) throws NodeStartException {
-            if (text(ConfigKeys.KAFKA_LISTEN).isEmpty()) {
+            if (text(ConfigKeys.KAFKA_LISTEN).isBlank()) {
                 return Optional.empty();
             }
-            NodeAddress listen = NodeAddress.parse(text(ConfigKeys.KAFKA_LISTEN));
             return Optional.of(new KafkaListenerConfig(
-                    listen,
-                    addresses.advertised(ConfigKeys.KAFKA_ADVERTISED, ConfigKeys.KAFKA_LISTEN, listen, "Kafka clients"),
+                    addresses.kafkaListeners(),
                     (Boolean) value(ConfigKeys.AUTO_CREATE_TOPICS),
                     number(ConfigKeys.SOCKET_REQUEST_MAX_BYTES)));
         }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.config;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -194,6 +195,34 @@ class NodeConfigTest {
         assertThat(refusal(null, Map.of(), values).hint()).contains("advertised");
         values.put("advertised", "example.org:9401");
         assertThat(NodeConfig.of(values).addresses().advertised()).contains(new NodeAddress("example.org", 9401));
+    }
+
+    @Test
+    void eachKafkaListenerHasItsOwnAdvertisedAddress() throws Exception {
+        Map<String, String> values = with("cluster.nodes", "1@rl1:9501,2@rl2:9501,3@rl3:9501");
+        values.put("kafka.listen", "PLAINTEXT://0.0.0.0:9092, HOST://0.0.0.0:19092");
+        values.put("kafka.advertised", "host://localhost:29092");
+
+        assertThat(NodeConfig.of(values).kafka().orElseThrow().listeners())
+                .containsExactly(
+                        new NodeConfig.Listener("default", NodeAddress.parse("0.0.0.0:9092"), Optional.of(NodeAddress.parse("rl1:9092"))),
+                        new NodeConfig.Listener("host", NodeAddress.parse("0.0.0.0:19092"), Optional.of(NodeAddress.parse("localhost:29092"))));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "a:1,a:2 | '' | has two addresses",
+        "SSL://a:1 | '' | no SSL listeners",
+        "a:1, | '' | is not host:port",
+        "a:1,b://a:2,c://a:3,d://a:4,e://a:5 | '' | more than 4",
+        "a:1 | host://a:2 | kafka.listen has only [default]",
+        "a:1,host://a:2 | host://0.0.0.0:2 | wildcard",
+    })
+    void anInvalidListOfKafkaListenersIsRefused(String listen, String advertised, String reason) {
+        Map<String, String> values = with("kafka.listen", listen);
+        values.put("kafka.advertised", advertised);
+
+        assertThat(refusal(null, Map.of(), values).message()).contains(reason);
     }
 
     @Test

@@ -264,7 +264,7 @@
 
 - subject: listeners
   kafka: has any number
-  raftlog: has one for Kafka clients on each node, so `kafka.advertised` must work for all of them
+  raftlog: has up to four for Kafka clients on each node, in `kafka.listen`. All are plaintext
   reason: not built yet
 
 - subject: log directories

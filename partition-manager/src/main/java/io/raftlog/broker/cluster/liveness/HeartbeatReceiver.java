@@ -94,15 +94,15 @@ final class HeartbeatReceiver implements AutoCloseable {
         heartbeat
                 .getLeadershipsList()
                 .forEach(led -> epochs.put(Protos.partitionId(led.getPartition()), led.getEpoch()));
+        Map<String, NodeAddress> kafkaAddresses = new HashMap<>();
+        heartbeat.getKafkaAddressesMap().forEach((name, address) -> kafkaAddresses.put(name, NodeAddress.parse(address)));
         return new PeerLinks.Beat(
                 heartbeat.getIncarnation(),
                 heartbeat.getTakesNoRecords(),
                 heartbeat.getTimeMs(),
                 heartbeat.getMetadataVersion(),
                 new ReportedLeaders.Report(first, epochs),
-                Optional.of(heartbeat.getKafkaAddress())
-                        .filter(address -> !address.isEmpty())
-                        .map(NodeAddress::parse),
+                kafkaAddresses,
                 heartbeat.getNewestLevel());
     }
 

@@ -65,8 +65,8 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
                 .setTakesNoRecords(beat.takesNoRecords())
                 .setTimeMs(beat.timeMs())
                 .setMetadataVersion(beat.metadataVersion())
-                .setKafkaAddress(beat.kafkaAddress().map(NodeAddress::toString).orElse(""))
                 .setNewestLevel(beat.newestLevel());
+        beat.kafkaAddresses().forEach((name, address) -> heartbeat.putKafkaAddresses(name, address.toString()));
         Map<PartitionId, Integer> epochs = beat.leads().epochs();
         epochs.forEach((partition, epoch) -> {
             if (!epoch.equals(reported.get(partition))) {

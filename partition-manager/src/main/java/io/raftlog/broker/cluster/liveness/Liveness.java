@@ -138,11 +138,11 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         return leaders;
     }
 
-    /** Returns another node's advertised Kafka address; empty if the node is suspected or has no Kafka listener. */
-    public Optional<NodeAddress> kafkaAddress(int node) {
+    /** Returns the advertised address of another node's Kafka listener; empty if the node is suspected or lacks it. */
+    public Optional<NodeAddress> kafkaAddress(int node, String listener) {
         return suspects(node)
                 ? Optional.empty()
-                : Optional.ofNullable(lastBeats.get(node)).flatMap(PeerLinks.Beat::kafkaAddress);
+                : Optional.ofNullable(lastBeats.get(node)).map(beat -> beat.kafkaAddresses().get(listener));
     }
 
     /** The highest cluster level that another node supports; 0 if it is suspected or has sent no heartbeat yet. */

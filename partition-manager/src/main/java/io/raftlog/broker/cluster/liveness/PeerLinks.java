@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.liveness;
 
+import java.util.Map;
 import io.raftlog.model.NodeAddress;
 import java.time.Duration;
 import java.util.Optional;
@@ -20,7 +21,7 @@ public interface PeerLinks extends AutoCloseable {
      * @param timeMs the node's wall-clock time in milliseconds since the epoch; 0 if unknown
      * @param metadataVersion the version of the node's metadata
      * @param leads the partitions that the node leads
-     * @param kafkaAddress the node's advertised Kafka address; empty if it has no Kafka listener
+     * @param kafkaAddresses the advertised address of each of the node's Kafka listeners, by name
      * @param newestLevel the highest cluster level that the node supports
      */
     record Beat(
@@ -29,7 +30,7 @@ public interface PeerLinks extends AutoCloseable {
             long timeMs,
             long metadataVersion,
             ReportedLeaders.Report leads,
-            Optional<NodeAddress> kafkaAddress,
+            Map<String, NodeAddress> kafkaAddresses,
             int newestLevel) {}
 
     /** Receives the events of the heartbeat streams. Called from any thread, in order for each node. */

@@ -1,5 +1,9 @@
 package io.raftlog.broker.listener.kafka;
 
+import java.util.stream.Collectors;
+import java.util.Locale;
+import java.util.function.Function;
+import io.raftlog.broker.config.NodeConfig.Listener;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.model.NodeAddress;
 import java.util.List;
@@ -64,20 +68,26 @@ final class BrokerSettings implements ConfigResources {
     }
 
     private void addFixed(Map<String, Setting> settings) {
-        NodeAddress listen = backend.config().kafka().orElseThrow().listen();
-        add(settings, "listeners", "PLAINTEXT://" + listen, ConfigDef.Type.LIST, true, null);
-        add(
-                settings,
-                "advertised.listeners",
-                "PLAINTEXT://" + backend.address().get(),
-                ConfigDef.Type.LIST,
-                true,
-                null);
+        add(settings, "listeners", listeners(Listener::listen), ConfigDef.Type.LIST, true, null);
+        add(settings, "advertised.listeners", listeners(this::advertised), ConfigDef.Type.LIST, true, null);
         add(settings, "process.roles", "broker,controller", ConfigDef.Type.LIST, true, null);
         add(settings, "broker.rack", null, ConfigDef.Type.STRING, false, null);
         for (String alwaysOn : List.of("delete.topic.enable", "log.cleaner.enable", "auto.leader.rebalance.enable")) {
             add(settings, alwaysOn, "true", ConfigDef.Type.BOOLEAN, false, null);
         }
+    }
+
+    private NodeAddress advertised(Listener listener) {
+        return listener.name().equals(backend.listener())
+                ? backend.address().get()
+                : listener.advertised().orElse(listener.listen());
+    }
+
+    private String listeners(Function<Listener, NodeAddress> address) {
+        return backend.config().kafka().orElseThrow().listeners().stream()
+                .map(listener -> (listener.name().equals(Listener.DEFAULT) ? "PLAINTEXT" : listener.name().toUpperCase(Locale.ROOT))
+                        + "://" + address.apply(listener))
+                .collect(Collectors.joining(","));
     }
 
     private void addTopicDefaults(Map<String, Setting> settings) {

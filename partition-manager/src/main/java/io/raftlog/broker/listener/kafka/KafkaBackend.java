@@ -22,15 +22,17 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves topics, partitions and brokers for the Kafka listener, and holds the handlers behind it.
+ * Resolves topics, partitions and brokers for one Kafka listener, and holds the handlers behind it.
  *
  * <p>Thread-safe.
  *
- * @param address where Kafka clients reach this node
+ * @param listener the name of the listener. Its clients get only the addresses of listeners with this name
+ * @param address where the clients of this listener reach this node
  * @param executor runs work that must not block a network thread
  */
 public record KafkaBackend(
         NodeConfig config,
+        String listener,
         Supplier<NodeAddress> address,
         Api api,
         Handlers handlers,
@@ -128,16 +130,16 @@ public record KafkaBackend(
                 leaders.find(topic.partitionId(partition)));
     }
 
-    /** The nodes that serve Kafka clients and are not suspected, ordered by id. */
+    /** The nodes that have this listener and are not suspected, ordered by id. */
     List<Broker> brokers() {
         return metadata().image().nodes().keySet().stream()
                 .flatMap(node -> broker(node).stream())
                 .toList();
     }
 
-    /** Returns the broker for a node; empty if the node is suspected or has no Kafka listener. */
+    /** Returns the broker for a node; empty if the node is suspected or lacks this listener. */
     Optional<Broker> broker(int node) {
-        return (node == nodeId() ? Optional.of(address.get()) : leaders.kafkaAddress(node))
+        return (node == nodeId() ? Optional.of(address.get()) : leaders.kafkaAddress(node, listener))
                 .map(at -> new Broker(node, at));
     }
 }

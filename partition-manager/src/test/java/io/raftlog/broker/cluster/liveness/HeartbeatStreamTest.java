@@ -55,7 +55,7 @@ class HeartbeatStreamTest {
                                 timeMs.get(),
                                 metadataVersion.get(),
                                 new ReportedLeaders.Report(true, leads),
-                                Optional.empty(),
+                                Map.of(),
                                 1)));
     }
 

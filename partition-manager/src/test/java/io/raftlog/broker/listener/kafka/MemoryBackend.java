@@ -55,6 +55,7 @@ final class MemoryBackend {
                         "unused",
                         "cluster.nodes",
                         MemoryNode.NODE + "@127.0.0.1:9501")),
+                NodeConfig.Listener.DEFAULT,
                 address,
                 api,
                 node.handlers(null),
@@ -79,7 +80,7 @@ final class MemoryBackend {
                         0,
                         1,
                         new ReportedLeaders.Report(true, Map.of()),
-                        Optional.of(new NodeAddress("127.0.0.1", 9093)),
+                        Map.of(NodeConfig.Listener.DEFAULT, new NodeAddress("127.0.0.1", 9093)),
                         1));
         return liveness;
     }
