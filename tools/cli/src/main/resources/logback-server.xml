@@ -41,6 +41,10 @@
   <logger name="org.apache.ratis.client.impl.OrderedAsync" level="OFF"/>
   <!-- Warns if there is only a loopback interface. Netty then uses random bytes for channel ids, which is harmless. -->
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
+  <!-- Kafka's library logs a dozen lines whenever the group coordinator starts or stops. The node logs one. -->
+  <logger name="org.apache.kafka.coordinator.common.runtime" level="WARN"/>
+  <logger name="org.apache.kafka.server.util.timer" level="WARN"/>
+  <logger name="org.apache.kafka.common.metrics" level="WARN"/>
   <root level="${raftlog.log.level:-INFO}">
     <appender-ref ref="file"/>
   </root>

@@ -12,6 +12,9 @@
   <logger name="org.apache.ratis" level="WARN"/>
   <logger name="org.apache.ratis.client.impl.OrderedAsync" level="OFF"/>
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
+  <logger name="org.apache.kafka.coordinator.common.runtime" level="WARN"/>
+  <logger name="org.apache.kafka.server.util.timer" level="WARN"/>
+  <logger name="org.apache.kafka.common.metrics" level="WARN"/>
   <root level="${raftlog.log.level:-INFO}">
     <appender-ref ref="stderr"/>
   </root>

@@ -1,6 +1,5 @@
 package io.raftlog.broker;
 
-import java.util.Objects;
 import com.google.protobuf.Empty;
 import io.raftlog.broker.AddressFindings.Cause;
 import io.raftlog.broker.AddressFindings.Fault;
@@ -26,6 +25,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -77,7 +77,11 @@ final class AddressCheck {
         addresses.advertised().ifPresent(set -> listen.put(client, addresses.listen()));
         config.kafka().stream().flatMap(kafka -> kafka.listeners().stream()).forEach(listener -> {
             String name = listener.name().equals(NodeConfig.Listener.DEFAULT) ? "" : listener.name();
-            var port = new NodePort(id, Kind.KAFKA, name, Objects.requireNonNull(serving.kafkaAddresses().get(listener.name())));
+            var port = new NodePort(
+                    id,
+                    Kind.KAFKA,
+                    name,
+                    Objects.requireNonNull(serving.kafkaAddresses().get(listener.name())));
             own.add(port);
             listener.advertised().ifPresent(set -> listen.put(port, listener.listen()));
         });
@@ -130,7 +134,8 @@ final class AddressCheck {
     /** Connects to a client or Kafka port as a client does. Returns empty if the port's node responds. */
     static Optional<Fault> probe(NodePort port, String clusterId) {
         // Resolve the name here, because gRPC logs a stack trace for each lookup that fails.
-        var address = new InetSocketAddress(port.address().host(), port.address().port());
+        var address =
+                new InetSocketAddress(port.address().host(), port.address().port());
         if (address.isUnresolved()) {
             return fault(Cause.UNREACHABLE, "this machine cannot resolve the name");
         }

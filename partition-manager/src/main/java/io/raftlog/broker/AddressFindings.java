@@ -238,8 +238,8 @@ final class AddressFindings {
         return notice(
                 port,
                 fault,
-                "node " + port.nodeId() + " cannot reach its own " + port.label() + " at " + at(port, fault) + ": check "
-                        + kind.advertisedKey + "; the node listens on " + listen.get(port),
+                "node " + port.nodeId() + " cannot reach its own " + port.label() + " at " + at(port, fault)
+                        + ": check " + kind.advertisedKey + "; the node listens on " + listen.get(port),
                 "set " + kind.advertisedKey + " to an address that leads to " + kind.listenKey + " of this node"
                         + (severity(port, fault) == Severity.WARNING
                                 ? "; no action is needed if only clients can reach it, as with a container's published"
@@ -281,7 +281,8 @@ final class AddressFindings {
                 ? Optional.empty()
                 : Optional.of(new StatusNotice(
                         ErrorCode.PORT_UNREACHABLE,
-                        "node " + raft.nodeId() + " waits for a majority of the nodes in cluster.nodes; no response from "
+                        "node " + raft.nodeId()
+                                + " waits for a majority of the nodes in cluster.nodes; no response from "
                                 + String.join(", ", awaited),
                         "start them; if they run, open their ports in the firewalls, and compare cluster.nodes and"
                                 + " raft.listen on all nodes",
@@ -292,7 +293,9 @@ final class AddressFindings {
     private List<StatusNotice> missingPorts() {
         Set<String> labels = own.stream().map(NodePort::label).collect(Collectors.toSet());
         Map<String, NodePort> missing = new TreeMap<>();
-        peerPorts().filter(port -> !labels.contains(port.label())).forEach(port -> missing.putIfAbsent(port.label(), port));
+        peerPorts()
+                .filter(port -> !labels.contains(port.label()))
+                .forEach(port -> missing.putIfAbsent(port.label(), port));
         return missing.values().stream().map(this::missingPort).toList();
     }
 

@@ -1,7 +1,5 @@
 package io.raftlog.broker;
 
-import java.util.List;
-import com.google.protobuf.Empty;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.leadership.LeaderBalancer;
@@ -23,13 +21,9 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.v1.Command;
-import io.raftlog.model.NodeAddress;
 import io.raftlog.partition.LocalPartition;
-import io.raftlog.peer.v1.Ping;
-import io.raftlog.raft.PeerPort;
-import io.raftlog.raft.RaftMember;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -110,7 +104,9 @@ final class BackgroundTasks implements AutoCloseable {
         CompletableFuture<Void> admitted = registration.outcome();
         node.notices().add(() -> addresses.notices(admitted.isDone()));
         // Until the node is admitted, the address check names the nodes that it waits for.
-        node.notices().add(() -> admitted.isDone() ? consensus.majority().lost().stream().toList() : List.of());
+        node.notices()
+                .add(() ->
+                        admitted.isDone() ? consensus.majority().lost().stream().toList() : List.of());
         this.portCheckTask = new PeriodicTask("raft-ports", addresses::checkRaftPorts);
         this.clientPortCheckTask = new PeriodicTask("client-ports", addresses::checkClientPorts);
         this.noticeLogTask = new PeriodicTask("notices", new NoticeLog(node.notices()::all)::run);

@@ -1,9 +1,5 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.runtime.GroupNames;
-import java.util.Set;
-import io.raftlog.raft.RaftGroupMembership;
-import io.raftlog.broker.cluster.liveness.MajorityContact;
 import io.raftlog.broker.api.QuorumHandler;
 import io.raftlog.broker.cluster.KnownNodes;
 import io.raftlog.broker.cluster.MetadataGroup;
@@ -12,6 +8,7 @@ import io.raftlog.broker.cluster.leadership.HostGroups;
 import io.raftlog.broker.cluster.leadership.HostReplicas;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.liveness.Liveness;
+import io.raftlog.broker.cluster.liveness.MajorityContact;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
 import io.raftlog.broker.cluster.liveness.RaftPortLinks;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
@@ -20,6 +17,7 @@ import io.raftlog.broker.cluster.placement.MetadataVoterStatus;
 import io.raftlog.broker.cluster.placement.QuarantinedReplicas;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.runtime.GroupNames;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.SeedReceiver;
 import io.raftlog.broker.storage.SeedSender;
@@ -35,10 +33,12 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.seed.SeedOffers;
 import io.raftlog.partition.seed.SeedUnavailableException;
 import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RaftGroupMembership;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -94,7 +94,12 @@ record Consensus(
                 freshness,
                 quarantined,
                 liveness,
-                new MajorityContact(config.nodeId(), () -> groups.membership(metadataGroupId).map(RaftGroupMembership::voters).orElse(Set.of()), liveness::peers),
+                new MajorityContact(
+                        config.nodeId(),
+                        () -> groups.membership(metadataGroupId)
+                                .map(RaftGroupMembership::voters)
+                                .orElse(Set.of()),
+                        liveness::peers),
                 new NodeLevels(id -> id == config.nodeId() ? Format.NEWEST_LEVEL : liveness.newestLevel(id)),
                 new QuorumHandler(
                         () -> groups.status(metadataGroupId),

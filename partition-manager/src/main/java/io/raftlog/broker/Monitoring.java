@@ -12,7 +12,6 @@ import io.raftlog.broker.metrics.NodeMetrics;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.metadata.LatestMetadata;
-import io.raftlog.protocol.Refusal;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -57,7 +56,8 @@ record Monitoring(HttpListener listener, NodeMetrics metrics) {
     }
 
     private static HttpPage ready(NodeReadiness readiness) {
-        return readiness.whyNot()
+        return readiness
+                .whyNot()
                 .map(reason -> HttpPage.health(false, reason))
                 .orElseGet(() -> HttpPage.health(true, "ready"));
     }

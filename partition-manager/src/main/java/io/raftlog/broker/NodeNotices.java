@@ -1,10 +1,10 @@
 package io.raftlog.broker;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -1,7 +1,5 @@
 package io.raftlog.broker;
 
-import java.util.List;
-import java.util.LinkedHashMap;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.BatchValidation;
@@ -56,6 +54,8 @@ import io.raftlog.raft.PeerPort;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -74,7 +74,12 @@ import org.slf4j.LoggerFactory;
  * @param kafkaAddresses the advertised address of each Kafka listener, by name, in the order of the configuration
  * @param incarnation a random number that identifies this run of the node, so that other nodes can detect a restart
  */
-record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, Map<String, NodeAddress> kafkaAddresses, long incarnation) {
+record Serving(
+        ServingGate gate,
+        NodeReadiness readiness,
+        NodeAddress address,
+        Map<String, NodeAddress> kafkaAddresses,
+        long incarnation) {
     private static final Logger LOG = LoggerFactory.getLogger(Serving.class);
     private static final Duration READ_INDEX_TIMEOUT = Duration.ofSeconds(5);
     /** How long a produce request waits for a partition leader. This is longer than a typical election. */
@@ -119,7 +124,8 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, M
                 transactionGate);
         Handlers handlers = handlers(node, storage, consensus, logs, shared);
         Map<String, NodeAddress> kafkaAddresses = new LinkedHashMap<>();
-        for (NodeConfig.Listener each : config.kafka().map(NodeConfig.KafkaListenerConfig::listeners).orElse(List.of())) {
+        for (NodeConfig.Listener each :
+                config.kafka().map(NodeConfig.KafkaListenerConfig::listeners).orElse(List.of())) {
             kafkaAddresses.put(each.name(), startKafka(each, node, consensus, handlers, shared));
         }
         NodeAddress bound = node.resources()
@@ -269,11 +275,7 @@ record Serving(ServingGate gate, NodeReadiness readiness, NodeAddress address, M
 
     /** Starts a Kafka listener and returns its advertised address. */
     private static NodeAddress startKafka(
-            NodeConfig.Listener settings,
-            NodeContext node,
-            Consensus consensus,
-            Handlers handlers,
-            Shared shared)
+            NodeConfig.Listener settings, NodeContext node, Consensus consensus, Handlers handlers, Shared shared)
             throws NodeStartException {
         NodeThreads threads = node.threads();
         CompletableFuture<NodeAddress> address = new CompletableFuture<>();

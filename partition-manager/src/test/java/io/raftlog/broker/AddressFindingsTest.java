@@ -96,7 +96,9 @@ class AddressFindingsTest {
 
         running.clear();
         round();
-        assertThat(findings.notices(admitted)).as("a missed ping proves nothing").hasSize(1);
+        assertThat(findings.notices(admitted))
+                .as("a missed ping proves nothing")
+                .hasSize(1);
         assertThat(messages()).isEmpty();
     }
 

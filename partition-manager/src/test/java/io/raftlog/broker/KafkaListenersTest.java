@@ -31,8 +31,12 @@ class KafkaListenersTest {
     void clientsLearnOnlyTheAddressesOfTheirListener(@TempDir Path folder) throws Exception {
         try (TestCluster nodes = new TestCluster(folder, 2).withKafka()) {
             for (int node : List.of(1, 2)) {
-                nodes.launch(node, Map.of(
-                        "kafka.listen", "127.0.0.1:" + nodes.port("kafka", node) + ",host://127.0.0.1:" + nodes.port("host", node)));
+                nodes.launch(
+                        node,
+                        Map.of(
+                                "kafka.listen",
+                                "127.0.0.1:" + nodes.port("kafka", node) + ",host://127.0.0.1:"
+                                        + nodes.port("host", node)));
             }
             nodes.start();
             int leader = nodes.leaderOf(TestClient.partition(nodes.create(RawKafkaClient.TOPIC, 1, 1, Map.of()), 0));
@@ -41,12 +45,17 @@ class KafkaListenersTest {
             for (String listener : List.of("kafka", "host")) {
                 try (var client = new RawKafkaClient(new NodeAddress("127.0.0.1", nodes.port(listener, 3 - leader)))) {
                     Integer[] ports = {nodes.port(listener, 1), nodes.port(listener, 2)};
-                    var metadata = (MetadataResponse) client.call(ApiKeys.METADATA, (short) 12, RawKafkaClient.metadata());
-                    var cluster = (DescribeClusterResponse) client.call(ApiKeys.DESCRIBE_CLUSTER, (short) 0, new DescribeClusterRequestData());
-                    Uuid topic = metadata.data().topics().find(RawKafkaClient.TOPIC).topicId();
+                    var metadata =
+                            (MetadataResponse) client.call(ApiKeys.METADATA, (short) 12, RawKafkaClient.metadata());
+                    var cluster = (DescribeClusterResponse)
+                            client.call(ApiKeys.DESCRIBE_CLUSTER, (short) 0, new DescribeClusterRequestData());
+                    Uuid topic =
+                            metadata.data().topics().find(RawKafkaClient.TOPIC).topicId();
 
                     assertThat(metadata.brokers()).map(broker -> broker.port()).containsExactlyInAnyOrder(ports);
-                    assertThat(cluster.nodes().values()).map(broker -> broker.port()).containsExactlyInAnyOrder(ports);
+                    assertThat(cluster.nodes().values())
+                            .map(broker -> broker.port())
+                            .containsExactlyInAnyOrder(ports);
                     eventually().untilAsserted(() -> {
                         assertThat(coordinator(client)).isIn(List.of(ports));
                         assertThat(produceHints(client)).containsExactly(ports[leader - 1]);
@@ -58,7 +67,8 @@ class KafkaListenersTest {
     }
 
     private static int coordinator(RawKafkaClient client) throws IOException {
-        var response = client.call(ApiKeys.FIND_COORDINATOR, (short) 3, RawKafkaClient.request(ApiKeys.FIND_COORDINATOR));
+        var response =
+                client.call(ApiKeys.FIND_COORDINATOR, (short) 3, RawKafkaClient.request(ApiKeys.FIND_COORDINATOR));
         return ((FindCoordinatorResponse) response).node().port();
     }
 
@@ -68,7 +78,8 @@ class KafkaListenersTest {
                 .add(new ProduceRequestData.TopicProduceData()
                         .setName(RawKafkaClient.TOPIC)
                         .setPartitionData(List.of(new ProduceRequestData.PartitionProduceData()
-                                .setRecords(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1]))))));
+                                .setRecords(
+                                        MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1]))))));
         var response = (ProduceResponse) client.call(ApiKeys.PRODUCE, (short) 12, request);
         return response.data().nodeEndpoints().stream().map(node -> node.port()).toList();
     }

@@ -13,6 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -28,6 +31,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.ListOffsetsResponse;
 import org.apache.kafka.common.requests.MetadataResponse;
 import org.apache.kafka.common.requests.ProduceResponse;
@@ -35,6 +39,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Tests Kafka's wire protocol with a raw client: every request in every version, and malformed input. */
 class KafkaProtocolTest {
@@ -199,6 +205,25 @@ class KafkaProtocolTest {
                         .isNotNull();
             }
         }
+    }
+
+    @Test
+    void aLogLevelIsChangedWhileTheNodeRuns() throws Exception {
+        Logger logger = LoggerFactory.getLogger("changed.at.runtime");
+        var resource = new ConfigResource(ConfigResource.Type.BROKER_LOGGER, "1");
+        var change = new AlterConfigOp(new ConfigEntry("changed.at", "DEBUG"), AlterConfigOp.OpType.SET);
+        assertThat(logger.isDebugEnabled()).isFalse();
+
+        try (RawKafkaClient client = connect()) {
+            var request = new IncrementalAlterConfigsRequest.Builder(
+                    List.of(resource), Map.of(resource, List.of(change)), false);
+            client.call(
+                    ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+                    (short) 1,
+                    request.build().data());
+        }
+
+        assertThat(logger.isDebugEnabled()).isTrue();
     }
 
     @Test

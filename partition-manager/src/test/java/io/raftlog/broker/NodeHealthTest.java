@@ -64,7 +64,7 @@ class NodeHealthTest {
         Map<Kind, NodeAddress> ports = Map.of(Kind.CLIENT, nodes.node(1).address(), Kind.KAFKA, kafkaOfNode1());
 
         ports.forEach((kind, address) -> {
-            NodeAddress otherProtocol = ports.get(kind == Kind.KAFKA ? Kind.CLIENT : Kind.KAFKA);
+            NodeAddress otherProtocol = kind == Kind.KAFKA ? nodes.node(1).address() : kafkaOfNode1();
             assertThat(probe("test", 1, kind, address)).isEmpty();
             assertThat(probe("test", 2, kind, address)).contains(Cause.WRONG_NODE);
             assertThat(probe("other", 1, kind, address)).contains(Cause.WRONG_NODE);

@@ -41,9 +41,12 @@ class NoticeLogTest {
         }
 
         assertThat(lines.list)
-                .filteredOn(line -> line.getThreadName().equals(Thread.currentThread().getName()))
+                .filteredOn(line ->
+                        line.getThreadName().equals(Thread.currentThread().getName()))
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .containsExactly(
-                        "RL-4020 a fails\n  fix it", "RL-4020 b fails\n  fix it", "RL-4020 is resolved; it was: a fails");
+                        "RL-4020 a fails\n  fix it",
+                        "RL-4020 b fails\n  fix it",
+                        "RL-4020 is resolved; it was: a fails");
     }
 }

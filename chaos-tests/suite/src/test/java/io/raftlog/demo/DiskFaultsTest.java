@@ -1,6 +1,5 @@
 package io.raftlog.demo;
 
-import io.raftlog.protocol.Severity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,6 +11,7 @@ import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.fault.disk.LoopDisk;
 import io.raftlog.fault.disk.SystemCallFault;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
@@ -102,7 +102,8 @@ class DiskFaultsTest {
 
                 await().atMost(DiskCluster.TIMEOUT)
                         .until(() -> notices(cluster).stream()
-                                .anyMatch(notice -> notice.code() == ErrorCode.STORAGE_FULL && notice.severity() == Severity.PROBLEM));
+                                .anyMatch(notice -> notice.code() == ErrorCode.STORAGE_FULL
+                                        && notice.severity() == Severity.PROBLEM));
                 writing.assertEverythingIsThereOnce();
                 assertThat(writing.longestPause()).isLessThan(ONE_FAILOVER);
                 assertThat(cluster.nodes.node(FAULTY_NODE).state()).isEqualTo(NodeState.RUNNING);

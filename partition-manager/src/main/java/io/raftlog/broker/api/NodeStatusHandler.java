@@ -1,6 +1,5 @@
 package io.raftlog.broker.api;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.liveness.PeerHealth;
 import io.raftlog.broker.runtime.Protos;
@@ -10,6 +9,7 @@ import io.raftlog.format.Format;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
+import io.raftlog.protocol.Severity;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.ReplicaStatus;
 import java.time.Duration;
@@ -85,7 +85,7 @@ public final class NodeStatusHandler {
                     .setMessage(notice.message())
                     .setHint(notice.hint())
                     .setOver(notice.severity() == Severity.RESOLVED)
-.setWarning(notice.severity() == Severity.WARNING);
+                    .setWarning(notice.severity() == Severity.WARNING);
         }
         for (PeerHealth peer : peers.get()) {
             response.addPeersBuilder()

@@ -1,9 +1,9 @@
 package io.raftlog.broker.api;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.Severity;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;

@@ -1,11 +1,11 @@
 package io.raftlog.broker.config;
 
-import java.util.ArrayList;
 import static io.raftlog.broker.config.ConfigSource.broken;
 
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.RaftMember;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,7 +42,13 @@ final class AddressSettings {
         NodeAddress listen = address(ConfigKeys.LISTEN).orElse(new NodeAddress(bindHost(raft), CLIENT_PORT));
         return new NodeConfig.Addresses(
                 listen,
-                advertised(address(ConfigKeys.ADVERTISED), ConfigKeys.ADVERTISED, ConfigKeys.LISTEN, listen, "clients", false),
+                advertised(
+                        address(ConfigKeys.ADVERTISED),
+                        ConfigKeys.ADVERTISED,
+                        ConfigKeys.LISTEN,
+                        listen,
+                        "clients",
+                        false),
                 address(ConfigKeys.RAFT_LISTEN).orElse(new NodeAddress(bindHost(raft), raft.port())),
                 raft,
                 PeerRoutes.parse(text(ConfigKeys.PEER_ROUTES)));
@@ -54,8 +60,9 @@ final class AddressSettings {
         for (String name : set.keySet()) {
             if (!bound.containsKey(name)) {
                 throw broken(
-                        place(ConfigKeys.KAFKA_ADVERTISED) + ConfigKeys.KAFKA_ADVERTISED + " has an address for the listener \"" + name
-                                + "\", but " + ConfigKeys.KAFKA_LISTEN + " has only " + bound.keySet(),
+                        place(ConfigKeys.KAFKA_ADVERTISED) + ConfigKeys.KAFKA_ADVERTISED
+                                + " has an address for the listener \"" + name + "\", but " + ConfigKeys.KAFKA_LISTEN
+                                + " has only " + bound.keySet(),
                         "use the same names in both, as in name://host:port");
             }
         }
@@ -64,8 +71,16 @@ final class AddressSettings {
             String name = each.getKey();
             // A named listener may serve only the machine that runs the containers of all nodes.
             boolean mayBeLoopback = !name.equals(NodeConfig.Listener.DEFAULT);
-            listeners.add(new NodeConfig.Listener(name, each.getValue(), advertised(Optional.ofNullable(set.get(name)),
-                    ConfigKeys.KAFKA_ADVERTISED, ConfigKeys.KAFKA_LISTEN, each.getValue(), "Kafka clients", mayBeLoopback)));
+            listeners.add(new NodeConfig.Listener(
+                    name,
+                    each.getValue(),
+                    advertised(
+                            Optional.ofNullable(set.get(name)),
+                            ConfigKeys.KAFKA_ADVERTISED,
+                            ConfigKeys.KAFKA_LISTEN,
+                            each.getValue(),
+                            "Kafka clients",
+                            mayBeLoopback)));
         }
         return List.copyOf(listeners);
     }
@@ -76,7 +91,13 @@ final class AddressSettings {
      * @param set the address that the key {@code advertised} gives the listener
      * @param listen the bind address, from {@code key}; port 0 is any free port
      */
-    private Optional<NodeAddress> advertised(Optional<NodeAddress> set, String advertised, String key, NodeAddress listen, String audience, boolean mayBeLoopback)
+    private Optional<NodeAddress> advertised(
+            Optional<NodeAddress> set,
+            String advertised,
+            String key,
+            NodeAddress listen,
+            String audience,
+            boolean mayBeLoopback)
             throws NodeStartException {
         NodeAddress own = raftAdvertised();
         if (set.isEmpty() && WILDCARDS.contains(listen.host()) && listen.port() != 0 && !own.isLoopback()) {
@@ -116,10 +137,7 @@ final class AddressSettings {
      * often resolves its own name to loopback, and its IP address may change.
      */
     private static String bindHost(NodeAddress address) {
-        return NUMERIC.matcher(address.host()).matches()
-                        || address.isLoopback()
-                ? address.host()
-                : WILDCARD;
+        return NUMERIC.matcher(address.host()).matches() || address.isLoopback() ? address.host() : WILDCARD;
     }
 
     /**

@@ -123,18 +123,19 @@ public final class ConfigKeys {
                     STRING,
                     "",
                     ConfigRules.listenAddresses(),
-HIGH,
-"Address on which this node serves Kafka's clients, 0.0.0.0 for every interface. Empty: no Kafka"
-+ " listener. For clients in different networks, list up to " + ListenerList.MAX_LISTENERS + " listeners, with the same"
-+ " names on all nodes: 0.0.0.0:9092,host://0.0.0.0:19092.")
+                    HIGH,
+                    "Address on which this node serves Kafka's clients, 0.0.0.0 for every interface. Empty: no Kafka"
+                            + " listener. For clients in different networks, list up to " + ListenerList.MAX_LISTENERS
+                            + " listeners, with the same"
+                            + " names on all nodes: 0.0.0.0:9092,host://0.0.0.0:19092.")
             .define(
                     KAFKA_ADVERTISED,
                     STRING,
                     "",
                     ConfigRules.dialableAddresses(),
-HIGH,
-"Address that is advertised to Kafka's clients, for each listener of kafka.listen. Not listed: the same"
-+ " as in kafka.listen; if that is every interface, the host that cluster.nodes has for this node.")
+                    HIGH,
+                    "Address that is advertised to Kafka's clients, for each listener of kafka.listen. Not listed: the same"
+                            + " as in kafka.listen; if that is every interface, the host that cluster.nodes has for this node.")
             .define(
                     AUTO_CREATE_TOPICS,
                     BOOLEAN,

@@ -71,7 +71,9 @@ final class ConfigRules {
     }
 
     static ConfigDef.Validator dialableAddresses() {
-        return rule("host:port,name://host:port,..", value -> ListenerList.parse(value).values().forEach(NodeAddress::requireDialable));
+        return rule(
+                "host:port,name://host:port,..",
+                value -> ListenerList.parse(value).values().forEach(NodeAddress::requireDialable));
     }
 
     static ConfigDef.Validator replicationFactor() {

@@ -1,11 +1,11 @@
 package io.raftlog.broker.storage;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.Severity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package io.raftlog.broker.storage;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.CrashLoopGuard;
 import io.raftlog.broker.halt.HaltNote;
@@ -8,6 +7,7 @@ import io.raftlog.broker.halt.HaltNotes;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.Severity;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

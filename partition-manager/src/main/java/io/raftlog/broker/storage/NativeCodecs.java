@@ -2,10 +2,10 @@ package io.raftlog.broker.storage;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.common.FileTree;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import io.raftlog.record.CodecUnavailableException;
 import io.raftlog.record.CompressionCodec;
 import java.io.IOException;

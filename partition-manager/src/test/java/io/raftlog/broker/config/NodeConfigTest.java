@@ -1,6 +1,5 @@
 package io.raftlog.broker.config;
 
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -12,6 +11,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -205,19 +205,27 @@ class NodeConfigTest {
 
         assertThat(NodeConfig.of(values).kafka().orElseThrow().listeners())
                 .containsExactly(
-                        new NodeConfig.Listener("default", NodeAddress.parse("0.0.0.0:9092"), Optional.of(NodeAddress.parse("rl1:9092"))),
-                        new NodeConfig.Listener("host", NodeAddress.parse("0.0.0.0:19092"), Optional.of(NodeAddress.parse("localhost:29092"))));
+                        new NodeConfig.Listener(
+                                "default",
+                                NodeAddress.parse("0.0.0.0:9092"),
+                                Optional.of(NodeAddress.parse("rl1:9092"))),
+                        new NodeConfig.Listener(
+                                "host",
+                                NodeAddress.parse("0.0.0.0:19092"),
+                                Optional.of(NodeAddress.parse("localhost:29092"))));
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', value = {
-        "a:1,a:2 | '' | has two addresses",
-        "SSL://a:1 | '' | no SSL listeners",
-        "a:1, | '' | is not host:port",
-        "a:1,b://a:2,c://a:3,d://a:4,e://a:5 | '' | more than 4",
-        "a:1 | host://a:2 | kafka.listen has only [default]",
-        "a:1,host://a:2 | host://0.0.0.0:2 | wildcard",
-    })
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "a:1,a:2 | '' | has two addresses",
+                "SSL://a:1 | '' | no SSL listeners",
+                "a:1, | '' | is not host:port",
+                "a:1,b://a:2,c://a:3,d://a:4,e://a:5 | '' | more than 4",
+                "a:1 | host://a:2 | kafka.listen has only [default]",
+                "a:1,host://a:2 | host://0.0.0.0:2 | wildcard",
+            })
     void anInvalidListOfKafkaListenersIsRefused(String listen, String advertised, String reason) {
         Map<String, String> values = with("kafka.listen", listen);
         values.put("kafka.advertised", advertised);

@@ -1,7 +1,7 @@
 package io.raftlog.client.admin;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 
 /**
  * A problem, warning or past event that a node reports about itself.

@@ -13,7 +13,6 @@ import java.net.ConnectException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -95,7 +94,9 @@ final class HeartbeatReceiver implements AutoCloseable {
                 .getLeadershipsList()
                 .forEach(led -> epochs.put(Protos.partitionId(led.getPartition()), led.getEpoch()));
         Map<String, NodeAddress> kafkaAddresses = new HashMap<>();
-        heartbeat.getKafkaAddressesMap().forEach((name, address) -> kafkaAddresses.put(name, NodeAddress.parse(address)));
+        heartbeat
+                .getKafkaAddressesMap()
+                .forEach((name, address) -> kafkaAddresses.put(name, NodeAddress.parse(address)));
         return new PeerLinks.Beat(
                 heartbeat.getIncarnation(),
                 heartbeat.getTakesNoRecords(),

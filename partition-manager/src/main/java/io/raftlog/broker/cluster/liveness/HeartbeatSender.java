@@ -2,7 +2,6 @@ package io.raftlog.broker.cluster.liveness;
 
 import com.google.protobuf.Empty;
 import io.raftlog.broker.runtime.Protos;
-import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.peer.v1.Heartbeat;
 import io.raftlog.raft.PeerPort;

@@ -142,7 +142,8 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     public Optional<NodeAddress> kafkaAddress(int node, String listener) {
         return suspects(node)
                 ? Optional.empty()
-                : Optional.ofNullable(lastBeats.get(node)).map(beat -> beat.kafkaAddresses().get(listener));
+                : Optional.ofNullable(lastBeats.get(node))
+                        .map(beat -> beat.kafkaAddresses().get(listener));
     }
 
     /** The highest cluster level that another node supports; 0 if it is suspected or has sent no heartbeat yet. */

@@ -1,9 +1,8 @@
 package io.raftlog.broker.cluster.liveness;
 
-import java.util.Map;
 import io.raftlog.model.NodeAddress;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 

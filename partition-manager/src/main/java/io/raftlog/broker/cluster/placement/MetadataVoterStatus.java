@@ -1,10 +1,10 @@
 package io.raftlog.broker.cluster.placement;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;

@@ -1,12 +1,12 @@
 package io.raftlog.broker.cluster.placement;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,6 +1,5 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.runtime.StatusNotice;
@@ -10,6 +9,7 @@ import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataLeadership;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;

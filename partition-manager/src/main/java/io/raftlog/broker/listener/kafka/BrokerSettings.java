@@ -1,17 +1,17 @@
 package io.raftlog.broker.listener.kafka;
 
-import java.util.stream.Collectors;
-import java.util.Locale;
-import java.util.function.Function;
-import io.raftlog.broker.config.NodeConfig.Listener;
 import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.config.NodeConfig.Listener;
 import io.raftlog.model.NodeAddress;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.TopicConfig;
@@ -85,7 +85,9 @@ final class BrokerSettings implements ConfigResources {
 
     private String listeners(Function<Listener, NodeAddress> address) {
         return backend.config().kafka().orElseThrow().listeners().stream()
-                .map(listener -> (listener.name().equals(Listener.DEFAULT) ? "PLAINTEXT" : listener.name().toUpperCase(Locale.ROOT))
+                .map(listener -> (listener.name().equals(Listener.DEFAULT)
+                                ? "PLAINTEXT"
+                                : listener.name().toUpperCase(Locale.ROOT))
                         + "://" + address.apply(listener))
                 .collect(Collectors.joining(","));
     }

@@ -40,8 +40,9 @@ class MajorityContactTest {
     @Test
     void onlyVotersCount() {
         assertThat(lost(Set.of(1, 2, 3), silent(2, 9_000), silent(3, 7_000), heard(4), heard(5)))
-                .contains("node 1 has no contact with a majority of the 3 nodes: no heartbeat from node 2 for 9 s, node 3"
-                        + " for 7 s");
+                .contains(
+                        "node 1 has no contact with a majority of the 3 nodes: no heartbeat from node 2 for 9 s, node 3"
+                                + " for 7 s");
         assertThat(lost(Set.of(2, 3, 4), heard(2), silent(3, 9_000), silent(4, 9_000)))
                 .isPresent();
     }

@@ -1,10 +1,10 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.protocol.Severity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,5 @@
 package io.raftlog.client.internal.admin;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.QuarantinedReplica;
@@ -15,6 +14,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.ListedTransaction;
 import io.raftlog.protocol.v1.Notice;
@@ -73,7 +73,8 @@ final class Descriptions {
         // A newer node may use error codes that this version does not know.
         ErrorCode code = ErrorCode.ofId(notice.getCode()).orElse(ErrorCode.INTERNAL);
         Severity current = notice.getWarning() ? Severity.WARNING : Severity.PROBLEM;
-        return new NodeNotice(code, notice.getMessage(), notice.getHint(), notice.getOver() ? Severity.RESOLVED : current);
+        return new NodeNotice(
+                code, notice.getMessage(), notice.getHint(), notice.getOver() ? Severity.RESOLVED : current);
     }
 
     static ReplicaStatus replica(io.raftlog.protocol.v1.ReplicaStatus replica, CachedCluster view) {

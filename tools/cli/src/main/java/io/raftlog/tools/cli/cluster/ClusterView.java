@@ -1,10 +1,10 @@
 package io.raftlog.tools.cli.cluster;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
+import io.raftlog.protocol.Severity;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.output.Table;
 import java.time.Duration;
@@ -87,7 +87,8 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
      */
     record Notice(String code, String message, String hint, boolean resolved) {
         static Notice of(NodeNotice notice) {
-            return new Notice(notice.code().label(), notice.message(), notice.hint(), notice.severity() == Severity.RESOLVED);
+            return new Notice(
+                    notice.code().label(), notice.message(), notice.hint(), notice.severity() == Severity.RESOLVED);
         }
     }
 

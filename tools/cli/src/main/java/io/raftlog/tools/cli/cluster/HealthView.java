@@ -1,13 +1,13 @@
 package io.raftlog.tools.cli.cluster;
 
-import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Severity;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,7 +73,7 @@ public record HealthView(
                 underReplicated,
                 reasons,
                 notices(cluster, Severity.WARNING),
-notices(cluster, Severity.RESOLVED),
+                notices(cluster, Severity.RESOLVED),
                 cluster.nodes().stream()
                         .flatMap(node -> node.status().stream())
                         .collect(Collectors.groupingBy(
@@ -84,7 +84,8 @@ notices(cluster, Severity.RESOLVED),
 
     /** The result for a cluster that cannot be queried. */
     public static HealthView unknown(String reason) {
-        return new HealthView(false, 0, 0, List.of(), List.of(), List.of(reason), List.of(), List.of(), new TreeMap<>());
+        return new HealthView(
+                false, 0, 0, List.of(), List.of(), List.of(reason), List.of(), List.of(), new TreeMap<>());
     }
 
     /** Describes a node's readiness in a word or two. The node's notices have the details. */
@@ -116,7 +117,8 @@ notices(cluster, Severity.RESOLVED),
                 reasons.add(
                         "node " + node.nodeId() + " (" + node.address() + ") is unreachable: " + node.unreachable());
             } else if (!node.status().map(NodeStatus::ready).orElse(false)) {
-                reasons.add("node " + node.nodeId() + " (" + node.address() + ") is " + state(node.status().orElseThrow()));
+                reasons.add("node " + node.nodeId() + " (" + node.address() + ") is "
+                        + state(node.status().orElseThrow()));
             }
         }
         reasons.addAll(suspicions(cluster));

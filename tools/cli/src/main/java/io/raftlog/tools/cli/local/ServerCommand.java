@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -43,6 +44,7 @@ public final class ServerCommand {
         /** The formats that {@code logback-server.xml} defines. */
         private static final Set<String> LOG_FORMATS = Set.of("text", "json");
 
+        private static final List<String> LOG_LEVELS = List.of("ERROR", "WARN", "INFO", "DEBUG", "TRACE");
         private static final String LOG_DIRECTORY = "raftlog.log.dir";
 
         @Option(names = "--config", paramLabel = "FILE", description = "The node's configuration, a properties file.")
@@ -120,6 +122,12 @@ public final class ServerCommand {
             if (!LOG_FORMATS.contains(format)) {
                 throw CommandFailure.usage(
                         "there is no log format \"" + format + "\"", "set -Draftlog.log.format to text or json");
+            }
+            // Logback would take an unknown level for DEBUG.
+            String level = System.getProperty("raftlog.log.level", "INFO");
+            if (!LOG_LEVELS.contains(level.toUpperCase(Locale.ROOT))) {
+                throw CommandFailure.usage(
+                        "there is no log level \"" + level + "\"", "set -Draftlog.log.level to one of " + LOG_LEVELS);
             }
             if (System.getProperty(LOG_DIRECTORY) == null) {
                 defaultLogDirectory().ifPresent(folder -> System.setProperty(LOG_DIRECTORY, folder));

@@ -3,7 +3,6 @@ package io.raftlog.tools.cli.topic;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.protocol.Severity;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.CompactionReport;
 import io.raftlog.client.admin.NodeNotice;
@@ -17,6 +16,7 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import io.raftlog.tools.cli.cluster.ClusterView;
 import io.raftlog.tools.cli.cluster.HealthView;
 import io.raftlog.tools.cli.format.RecordView;
@@ -76,9 +76,16 @@ class JsonShapesTest {
                                     OptionalInt.of(2),
                                     List.of(LEADER),
                                     List.of(
-                                            new NodeNotice(ErrorCode.STORAGE_FULL, "it is full", "free space", Severity.PROBLEM),
                                             new NodeNotice(
-                                                    ErrorCode.STORAGE_FAILED, "node 2 stopped itself", "", Severity.RESOLVED)),
+                                                    ErrorCode.STORAGE_FULL,
+                                                    "it is full",
+                                                    "free space",
+                                                    Severity.PROBLEM),
+                                            new NodeNotice(
+                                                    ErrorCode.STORAGE_FAILED,
+                                                    "node 2 stopped itself",
+                                                    "",
+                                                    Severity.RESOLVED)),
                                     List.of(new NodeStatus.Peer(
                                             3, true, Duration.ofMillis(4200), "no connection to 127.0.0.1:9403")),
                                     List.of(),
@@ -345,7 +352,7 @@ class JsonShapesTest {
                 true,
                 OptionalInt.of(2),
                 List.of(),
-List.of(new NodeNotice(ErrorCode.PORT_UNREACHABLE, "no route", "", Severity.WARNING)),
+                List.of(new NodeNotice(ErrorCode.PORT_UNREACHABLE, "no route", "", Severity.WARNING)),
                 List.of(),
                 List.of(),
                 1,
@@ -366,8 +373,8 @@ List.of(new NodeNotice(ErrorCode.PORT_UNREACHABLE, "no route", "", Severity.WARN
                         List.of(),
                         List.of(),
                         List.of("no route"),
-List.of(),
-new TreeMap<>(Map.of("0.1.0", List.of(2)))));
+                        List.of(),
+                        new TreeMap<>(Map.of("0.1.0", List.of(2)))));
     }
 
     @Test
