@@ -46,9 +46,9 @@ public interface LocalPartition {
     CompletableFuture<AppendResult> advanceLogStart(long offset);
 
     /** Replicates an entry that changes nothing. Has no effect on a follower. */
-    default void appendNoOp() {
+    default CompletableFuture<AppendResult> appendNoOp() {
         // The log start offset never decreases, so advancing it to 0 is a no-op.
-        advanceLogStart(0);
+        return advanceLogStart(0);
     }
 
     Optional<PartitionReplica.TimedOffset> offsetForTime(long timestampMs);

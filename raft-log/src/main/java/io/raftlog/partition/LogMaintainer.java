@@ -58,6 +58,8 @@ public final class LogMaintainer {
     private volatile long releasedBelow;
     /** The log to which {@link #progress} belongs; a seed may replace it. Guarded by this. */
     private @Nullable PartitionLog currentLog;
+    /** The last proposal of retention. No other is made while it is in flight. */
+    private volatile CompletableFuture<?> advancing = CompletableFuture.completedFuture(null);
 
     /**
      * @param advance advances the log start offset if this replica leads
@@ -113,7 +115,7 @@ public final class LogMaintainer {
         if (current.shouldRoll(segments.get(segments.size() - 1), nowMs)) {
             log().roll();
         }
-        if (machine.leaderTerm() != 0 && current.retention().isPresent()) {
+        if (machine.leaderTerm() != 0 && current.retention().isPresent() && advancing.isDone()) {
             long start = machine.logStartOffset();
             long target = current.retention()
                     .get()
@@ -136,7 +138,7 @@ public final class LogMaintainer {
     }
 
     private void advanceStart(long from, long to) {
-        advance.apply(to).thenAccept(result -> {
+        advancing = advance.apply(to).thenAccept(result -> {
             if (result instanceof AppendResult.Appended) {
                 LOG.info("partition {}: retention moved the log start from offset {} to {}", id, from, to);
             } else if (result instanceof AppendResult.Refused refused) {

@@ -5,6 +5,7 @@ import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
 import io.raftlog.raft.RaftGroupHandle;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +34,7 @@ final class ProducerExpiration {
     private final PartitionId id;
     private final PartitionStateMachine machine;
     private @Nullable LogEndHistory history;
+    private CompletableFuture<?> proposed = CompletableFuture.completedFuture(null);
 
     ProducerExpiration(PartitionId id, PartitionStateMachine machine) {
         this.id = id;
@@ -46,7 +48,7 @@ final class ProducerExpiration {
         }
         history.add(nowNanos, machine.applied().nextOffset());
         PartitionLeader leader = machine.leader();
-        if (leader == null) {
+        if (leader == null || !proposed.isDone()) {
             return;
         }
         history.idleBelow(
@@ -69,7 +71,7 @@ final class ProducerExpiration {
 
     private void expire(PartitionLeader leader, ForgetProducers command) {
         RaftGroupHandle group = machine.group();
-        group.propose(PartitionLogCommandCodec.encode(command, group.clusterLevel()), List.of())
+        proposed = group.propose(PartitionLogCommandCodec.encode(command, group.clusterLevel()), List.of())
                 .whenComplete((reply, failure) -> {
                     if (failure == null) {
                         leader.expired(command);

@@ -20,11 +20,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -84,6 +88,44 @@ class LogMaintainerTest {
         replicatedFrom = 2;
         maintainer.applyRetention(5_500);
         assertThat(log.startOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void retentionProposesOnceWhileItsProposalIsInFlight() throws IOException {
+        List<CompletableFuture<AppendResult>> proposals = new ArrayList<>();
+        maintainer = new LogMaintainer(
+                new PartitionId(new UUID(1, 0), 0),
+                machine,
+                offset -> {
+                    proposals.add(new CompletableFuture<>());
+                    return proposals.get(proposals.size() - 1);
+                },
+                () -> 0);
+        maintainer.setPolicy(withRetention(new RetentionPolicy(SECOND, -1)));
+        append("a", 1_000);
+        log.roll();
+
+        maintainer.applyRetention(9_000);
+        maintainer.applyRetention(9_000);
+        assertThat(proposals).hasSize(1);
+
+        proposals.get(0).cancel(false);
+        maintainer.applyRetention(9_000);
+        assertThat(proposals).hasSize(2);
+    }
+
+    @Test
+    void producerExpirationProposesOnceWhileItsProposalIsInFlight() {
+        Duration idleTime = Duration.ofNanos(80);
+        leader().append(List.of(batch("a", 1_000).build(PRODUCER, (short) 0, 0)));
+        commit();
+
+        LongStream.of(0, 100, 200, 300).forEach(now -> maintainer.expireProducers(now, idleTime));
+        assertThat(group.held).hasSize(1);
+
+        group.failNext(new TimeoutException());
+        maintainer.expireProducers(400, idleTime);
+        assertThat(group.held).hasSize(1);
     }
 
     @Test
