@@ -7,6 +7,7 @@ import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.leadership.RefusalHandover;
 import io.raftlog.broker.cluster.placement.HostedMetadataReplica;
 import io.raftlog.broker.cluster.placement.LevelRaiser;
+import io.raftlog.broker.cluster.placement.MembershipReports;
 import io.raftlog.broker.cluster.placement.MetadataReplica;
 import io.raftlog.broker.cluster.placement.MetadataVoters;
 import io.raftlog.broker.cluster.placement.Registration;
@@ -18,7 +19,6 @@ import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.ReplicaCapacity;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.partition.LocalPartition;
@@ -83,7 +83,10 @@ final class BackgroundTasks implements AutoCloseable {
                 groups,
                 transfer,
                 consensus.liveness()::mayLead,
-                id -> storage.replicas().find(id).ifPresent(LocalPartition::appendNoOp));
+                id -> storage.replicas()
+                        .find(id)
+                        .map(LocalPartition::appendNoOp)
+                        .orElse(CompletableFuture.completedFuture(null)));
         this.balancerTask = new PeriodicTask("leader-balancer", () -> {
             balancer.run();
             return config.timing().leaderBalance();
@@ -114,7 +117,7 @@ final class BackgroundTasks implements AutoCloseable {
         this.levelTask = new PeriodicTask("cluster-level", () -> {
             boolean leads = consensus.metadata().leaderId() == nodeId;
             raiser.poll(images.latest(), leads, System.nanoTime())
-                    .ifPresent(command -> raise(consensus.metadata(), command));
+                    .ifPresent(command -> raise(consensus.reports(), command));
             return LEVEL_CHECK_INTERVAL;
         });
         ReplicaMover mover = new ReplicaMover(nodeId, groups, consensus.reports()::report, transfer);
@@ -206,15 +209,11 @@ final class BackgroundTasks implements AutoCloseable {
         reconcileTask.close();
     }
 
-    private static void raise(MetadataGroup metadata, Command command) {
+    private static void raise(MembershipReports reports, Command command) {
         LOG.info(
                 "every node supports cluster level {}: raising it",
                 command.getRaiseLevel().getLevel());
-        metadata.propose(command).whenComplete((reply, failure) -> {
-            if (failure != null || reply instanceof MetadataReply.Refused) {
-                LOG.info("the cluster level was not raised; it will be retried: {}", failure == null ? reply : failure);
-            }
-        });
+        reports.report(command);
     }
 
     private Duration reconcile(ReplicaReconciler reconciler) {

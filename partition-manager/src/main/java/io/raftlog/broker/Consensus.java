@@ -90,7 +90,7 @@ record Consensus(
                 host,
                 groups,
                 metadata,
-                new MembershipReports(metadata),
+                new MembershipReports(metadata, images),
                 freshness,
                 quarantined,
                 liveness,

@@ -91,6 +91,13 @@ public final class Commands {
                 .build();
     }
 
+    /** Adds the creator to a command from {@link #createTopic}. */
+    public static Command createdBy(TopicCreator creator, Command createTopic) {
+        return createTopic.toBuilder()
+                .setCreateTopic(createTopic.getCreateTopic().toBuilder().setCreator(creator.toLong()))
+                .build();
+    }
+
     public static Command alterTopic(
             UUID topicId,
             Map<String, String> setConfigs,

@@ -4,7 +4,6 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.Refusal;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +16,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +33,8 @@ final class MetadataDraft {
     private final MetadataImage before;
     private final NavigableMap<Integer, RegisteredNode> nodes;
     private final SortedMap<String, RegisteredTopic> topics;
-    private final Set<UUID> deletedTopics;
+    /** Immutable, and copied only by a deletion, because it grows with every topic that was ever deleted. */
+    private Set<UUID> deletedTopics;
     /** The replicas of all topics, computed lazily because most commands do not need them. */
     private @Nullable Map<PartitionId, List<Integer>> replicas;
 
@@ -46,7 +48,7 @@ final class MetadataDraft {
         this.before = before;
         nodes = new TreeMap<>(before.nodes());
         topics = new TreeMap<>(before.topics());
-        deletedTopics = new HashSet<>(before.deletedTopics());
+        deletedTopics = before.deletedTopics();
         membership = before.membership();
         groupConfigs = before.groupConfigs();
         level = before.level();
@@ -149,7 +151,8 @@ final class MetadataDraft {
     /** Deletes a topic. Its id is never used again. */
     void delete(RegisteredTopic topic) {
         topics.remove(topic.name());
-        deletedTopics.add(topic.id());
+        deletedTopics =
+                Stream.concat(deletedTopics.stream(), Stream.of(topic.id())).collect(Collectors.toUnmodifiableSet());
         replicas = null;
         change(it -> it.forgetTopic(topic.id()));
     }

@@ -161,7 +161,8 @@ final class MetadataSnapshotCodec {
                 .setName(topic.name())
                 .setReplicationFactor(topic.replicationFactor())
                 .putAllConfigs(topic.configs())
-                .setCreatedAtMs(topic.createdAtMs());
+                .setCreatedAtMs(topic.createdAtMs())
+                .setCreator(topic.creator().toLong());
         topic.partitions()
                 .forEach(partition ->
                         builder.addPartitions(SnapshotPartition.newBuilder().addAllReplicas(partition.replicas())));
@@ -177,7 +178,8 @@ final class MetadataSnapshotCodec {
                         .map(partition -> new PartitionAssignment(partition.getReplicasList()))
                         .toList(),
                 new TreeMap<>(topic.getConfigsMap()),
-                topic.getCreatedAtMs());
+                topic.getCreatedAtMs(),
+                TopicCreator.fromLong(topic.getCreator()));
     }
 
     private static SnapshotMembership encode(ClusterMembership membership) {

@@ -24,7 +24,7 @@ public record RegisteredNode(
     private static final int ASSUMED_MAX_REPLICAS = 1_000;
 
     /** How many replicas may be placed on this node. */
-    int capacity() {
+    public int capacity() {
         return maxReplicas == 0 ? ASSUMED_MAX_REPLICAS : maxReplicas;
     }
 }

@@ -26,7 +26,8 @@ public record RegisteredTopic(
         int replicationFactor,
         List<PartitionAssignment> partitions,
         SortedMap<String, String> configs,
-        long createdAtMs) {
+        long createdAtMs,
+        TopicCreator creator) {
     public RegisteredTopic {
         partitions = List.copyOf(partitions);
         configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
@@ -92,18 +93,18 @@ public record RegisteredTopic(
     }
 
     RegisteredTopic withConfigs(SortedMap<String, String> newConfigs) {
-        return new RegisteredTopic(id, name, replicationFactor, partitions, newConfigs, createdAtMs);
+        return new RegisteredTopic(id, name, replicationFactor, partitions, newConfigs, createdAtMs, creator);
     }
 
     RegisteredTopic withReplicas(int partition, PartitionAssignment replicas) {
         List<PartitionAssignment> all = new ArrayList<>(partitions);
         all.set(partition, replicas);
-        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs);
+        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, creator);
     }
 
     RegisteredTopic withMorePartitions(List<PartitionAssignment> added) {
         List<PartitionAssignment> all = new ArrayList<>(partitions);
         all.addAll(added);
-        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs);
+        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, creator);
     }
 }

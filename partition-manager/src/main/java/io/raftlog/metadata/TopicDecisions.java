@@ -56,7 +56,8 @@ final class TopicDecisions {
                 command.getReplicationFactor(),
                 placed,
                 new TreeMap<>(command.getConfigsMap()),
-                command.getCreatedAtMs()));
+                command.getCreatedAtMs(),
+                TopicCreator.fromLong(command.getCreator())));
         return draft.done();
     }
 

@@ -178,8 +178,9 @@ class MetadataProperties {
                         Arbitraries.integers().between(0, 7),
                         Arbitraries.of(1, 1, 3, 3, 2, 5),
                         configs)
-                .as((id, name, partitions, factor, set) ->
-                        Commands.createTopic(id, name, partitions, factor, set, 17, List.of()));
+                .as((id, name, partitions, factor, set) -> Commands.createdBy(
+                        new TopicCreator(factor, -partitions),
+                        Commands.createTopic(id, name, partitions, factor, set, 17, List.of())));
         Arbitrary<Command> alter = Combinators.combine(
                         topicIds, configs, Arbitraries.integers().between(0, 9), Arbitraries.of(true, false))
                 .as((id, set, partitions, accept) ->

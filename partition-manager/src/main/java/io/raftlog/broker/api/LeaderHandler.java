@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -22,7 +21,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,9 @@ public final class LeaderHandler {
             TIMED_OUT
         }
     }
+
+    /** @param leader 0 if there is none */
+    private record NewPartition(int leader, int preferred) {}
 
     private final int nodeId;
     private final MetadataAccess metadata;
@@ -150,28 +154,29 @@ public final class LeaderHandler {
      * response without a leader for minutes, and with {@code acks=0} they do not notice that a leader has moved.
      *
      * @param firstPartition the first of the new partitions
+     * @return how many of the new partitions have no leader at all at the end of the wait
      */
-    public CompletableFuture<?> awaitPreferredLeaders(UUID topicId, int firstPartition, Duration timeout) {
+    public CompletableFuture<Long> awaitPreferredLeaders(UUID topicId, int firstPartition, Duration timeout) {
+        Supplier<Stream<NewPartition>> partitions = () -> metadata.image().topic(topicId).stream()
+                .flatMap(topic -> IntStream.range(
+                                firstPartition, topic.partitions().size())
+                        .mapToObj(partition -> new NewPartition(
+                                leaderId(topic.partitionId(partition)),
+                                topic.partitions().get(partition).preferredLeader())));
         return leaders.await(
-                () -> CompletableFuture.completedFuture(metadata.image()
-                        .topic(topicId)
-                        .map(topic -> IntStream.range(
-                                        firstPartition, topic.partitions().size())
-                                .allMatch(partition -> isSettled(topic, partition)))
-                        .orElse(true)),
-                timeout);
+                        () -> CompletableFuture.completedFuture(partitions.get().allMatch(this::isSettled)), timeout)
+                .thenApply(settled -> settled
+                        ? 0
+                        : partitions
+                                .get()
+                                .filter(partition -> partition.leader() == 0)
+                                .count());
     }
 
-    /**
-     * Returns whether there is no point in waiting longer: the preferred leader leads, another node leads because the
-     * preferred leader is not eligible, or too few replicas are alive for a quorum.
-     */
-    private boolean isSettled(RegisteredTopic topic, int partition) {
-        List<Integer> replicas = topic.partitions().get(partition).replicas();
-        int leader = leaderId(topic.partitionId(partition));
-        return leader == replicas.get(0)
-                || (leader != 0 && !liveness.mayLead(replicas.get(0)))
-                || replicas.stream().filter(node -> !isSuspected(node)).count() <= replicas.size() / 2;
+    /** Returns whether the preferred leader leads, or another node leads because the preferred one is not eligible. */
+    private boolean isSettled(NewPartition partition) {
+        return partition.leader() == partition.preferred()
+                || (partition.leader() != 0 && !liveness.mayLead(partition.preferred()));
     }
 
     /**

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -29,8 +30,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Creates topics and partitions with Kafka's semantics, on top of {@link TopicHandler}: names must not collide, an even
  * replication factor is rounded to an odd one, and missing topics can be created automatically. Futures wait for the
- * {@linkplain LeaderHandler#awaitPreferredLeaders leaders} of the new partitions, but succeed even if that wait times
- * out, because the partitions exist.
+ * {@linkplain LeaderHandler#awaitPreferredLeaders leaders} of the new partitions, and fail with {@code TIMED_OUT}
+ * if a partition has none in time. The partitions exist nevertheless.
  *
  * <p>Thread-safe.
  */
@@ -103,21 +104,41 @@ public final class TopicCreation {
      * Creates a topic whose name has passed {@link #requireFreeName}.
      *
      * @param assignments as for {@link TopicHandler#create}
-     * @param leaderWait the time that is left to wait for leaders
+     * @param leaderWait the time that is left to wait for leaders; empty if the client does not wait
      */
     public CompletableFuture<TopicInfo> create(
-            CreateTopicRequest.Builder request, List<List<Integer>> assignments, Supplier<Duration> leaderWait) {
+            Caller caller,
+            CreateTopicRequest.Builder request,
+            List<List<Integer>> assignments,
+            Supplier<Optional<Duration>> leaderWait) {
         MetadataImage image = metadata.image();
         requireProposable(assignments, image);
         int activeNodes = (int) image.nodes().keySet().stream()
                 .filter(node -> image.membership().state(node) == NodeState.ACTIVE)
                 .count();
         request.setReplicationFactor(TopicRules.oddReplicationFactor(request.getReplicationFactor(), activeNodes));
-        return topics.create(request.build(), assignments)
+        return topics.create(caller, request.build(), assignments)
                 .thenApply(CreateTopicResponse::getTopic)
-                .thenCompose(topic -> leaders.awaitPreferredLeaders(
-                                ByteStrings.uuid(topic.getTopicId()), 0, leaderWait.get())
+                .thenCompose(topic -> requireLeaders(
+                                ByteStrings.uuid(topic.getTopicId()), topic.getName(), 0, leaderWait.get())
                         .thenApply(led -> topic));
+    }
+
+    private CompletableFuture<Void> requireLeaders(
+            UUID topicId, String name, int firstPartition, Optional<Duration> timeout) {
+        if (timeout.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return leaders.awaitPreferredLeaders(topicId, firstPartition, timeout.get())
+                .thenAccept(leaderless -> {
+                    if (leaderless > 0) {
+                        throw new RequestException(
+                                ErrorCode.TIMED_OUT,
+                                "the new partitions of topic " + name + " exist, but " + leaderless
+                                        + " of them have no leader yet",
+                                "do not create them again; see their leaders: raftlog topic describe " + name);
+                    }
+                });
     }
 
     /**
@@ -132,7 +153,7 @@ public final class TopicCreation {
             int count,
             @Nullable List<List<Integer>> assignments,
             boolean dryRun,
-            Supplier<Duration> leaderWait) {
+            Supplier<Optional<Duration>> leaderWait) {
         RegisteredTopic topic = TopicHandler.require(image, name);
         int before = topic.partitions().size();
         if (count <= before) {
@@ -152,7 +173,7 @@ public final class TopicCreation {
                 .setAcceptKeyOrderBreak(true)
                 .setDryRun(dryRun);
         return topics.alter(change.build(), nodes)
-                .thenCompose(added -> leaders.awaitPreferredLeaders(topic.id(), before, leaderWait.get()));
+                .thenCompose(added -> requireLeaders(topic.id(), name, before, leaderWait.get()));
     }
 
     /** Bounds the size of the assignments, so that they fit into a command. The metadata group validates the rest. */
@@ -190,7 +211,7 @@ public final class TopicCreation {
         return api.admit(caller, Permission.Operation.CREATE.topic(name))
                 .map(refusal -> new RequestException(refusal).<CreateTopicResponse>toFuture())
                 .orElseGet(() -> topics.create(
-                        CreateTopicRequest.newBuilder().setName(name).build(), List.of()))
+                        caller, CreateTopicRequest.newBuilder().setName(name).build(), List.of()))
                 .exceptionally(failure -> {
                     RequestException refused = RequestException.unwrap(failure);
                     if (refused.code() == ErrorCode.TOPIC_EXISTS) {

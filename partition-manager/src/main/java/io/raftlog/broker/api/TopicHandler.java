@@ -6,6 +6,7 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicCreator;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
@@ -16,9 +17,12 @@ import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.CreateTopicResponse;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Creates, alters and deletes topics. A future completes once this node's copy of the metadata shows the change.
@@ -30,6 +34,8 @@ public final class TopicHandler {
     private final MetadataAccess metadata;
     private final MetadataHandler describer;
     private final InstantSource clock;
+    /** The creations that this node has proposed and not applied yet, by topic name. */
+    private final Map<String, CompletableFuture<MetadataImage>> inFlight = new ConcurrentHashMap<>();
 
     public TopicHandler(
             TopicDefaults defaults, MetadataAccess metadata, MetadataHandler describer, InstantSource clock) {
@@ -40,7 +46,8 @@ public final class TopicHandler {
     }
 
     /** @param assignments the nodes of each partition, the preferred leader first; empty to let the cluster choose */
-    public CompletableFuture<CreateTopicResponse> create(CreateTopicRequest request, List<List<Integer>> assignments) {
+    public CompletableFuture<CreateTopicResponse> create(
+            Caller caller, CreateTopicRequest request, List<List<Integer>> assignments) {
         UUID id = PartitionId.toTopicId(UUID.randomUUID());
         Command command = Commands.createTopic(
                 id,
@@ -50,7 +57,13 @@ public final class TopicHandler {
                 request.getConfigsMap(),
                 clock.millis(),
                 assignments);
-        return metadata.change(command, request.getDryRun()).thenApply(image -> {
+        var creator = new TopicCreator(
+                Objects.hash(caller.principal(), caller.address()),
+                caller.connection().hashCode());
+        CompletableFuture<MetadataImage> created = request.getDryRun()
+                ? metadata.change(command, /* dryRun= */ true)
+                : createInTurn(request.getName(), Commands.createdBy(creator, command));
+        return created.thenApply(image -> {
             RegisteredTopic topic = image.topic(id)
                     .orElseThrow(() -> new RequestException(
                             ErrorCode.UNKNOWN_TOPIC,
@@ -60,6 +73,41 @@ public final class TopicHandler {
                     .setTopic(describer.describe(image, topic))
                     .build();
         });
+    }
+
+    /**
+     * Proposes a creation unless another one of the same name is in flight, whose outcome is awaited instead. Clients
+     * repeat a creation for as long as they miss the topic, and their copies would pile up in a slow metadata group.
+     */
+    private CompletableFuture<MetadataImage> createInTurn(String name, Command command) {
+        var own = new CompletableFuture<MetadataImage>();
+        CompletableFuture<MetadataImage> earlier = inFlight.putIfAbsent(name, own);
+        if (earlier != null) {
+            return earlier.handle((image, failure) -> {
+                        // A refusal may be due to the settings of the earlier request. Other failures hit this one too.
+                        if (failure != null
+                                && RequestException.unwrap(failure).code().retriable()) {
+                            throw RequestException.unwrap(failure);
+                        }
+                        return metadata.image();
+                    })
+                    .thenCompose(image -> image.topic(name).isPresent()
+                            ? metadata.freshImage()
+                            : CompletableFuture.completedFuture(image))
+                    .thenCompose(image -> {
+                        RequestException.throwIfPresent(TopicRules.checkNewName(name, image));
+                        return createInTurn(name, command);
+                    });
+        }
+        CompletableFuture.completedFuture(command).thenCompose(metadata::change).whenComplete((image, failure) -> {
+            inFlight.remove(name);
+            if (failure == null) {
+                own.complete(image);
+            } else {
+                own.completeExceptionally(failure);
+            }
+        });
+        return own;
     }
 
     /** @param assignments the nodes of each new partition, as for {@link #create} */
@@ -92,7 +140,11 @@ public final class TopicHandler {
 
     /** Returns the deleted topic. Each node deletes the records as soon as it sees the change. */
     public CompletableFuture<RegisteredTopic> delete(String name, boolean dryRun) {
-        return metadata.topic(name).thenCompose(topic -> delete(topic, dryRun));
+        // A stale image may have an earlier topic of this name, whose repeated deletion would succeed without effect.
+        // The barrier is not a shared one, which would be delayed.
+        return metadata.topic(name)
+                .thenCompose(known -> metadata.change(Commands.barrier()))
+                .thenCompose(image -> delete(require(image, name), dryRun));
     }
 
     /**

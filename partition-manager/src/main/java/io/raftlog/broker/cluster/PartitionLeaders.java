@@ -26,6 +26,12 @@ public final class PartitionLeaders {
     /** Waiting for a leader is done by polling, because neither heartbeats nor the failure detector raise events. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
+    /**
+     * A long wait is polled less often, at this fraction of its age. Otherwise the waits for many new topics would take
+     * the CPU from the opening of their replicas.
+     */
+    private static final int POLLS_PER_AGE = 50;
+
     private final int nodeId;
     private final LocalPartitions partitions;
     private final ReportedLeaders reported;
@@ -94,6 +100,7 @@ public final class PartitionLeaders {
     private final class Wait {
         private final Supplier<CompletableFuture<Boolean>> condition;
         private final Supplier<CompletableFuture<Void>> nextEvent;
+        private final long startNanos = nanoTime.getAsLong();
         private final long deadlineNanos;
         private final CompletableFuture<Boolean> result = new CompletableFuture<>();
 
@@ -103,7 +110,7 @@ public final class PartitionLeaders {
                 Duration timeout) {
             this.condition = condition;
             this.nextEvent = nextEvent;
-            this.deadlineNanos = nanoTime.getAsLong() + timeout.toNanos();
+            this.deadlineNanos = startNanos + timeout.toNanos();
         }
 
         CompletableFuture<Boolean> start() {
@@ -127,7 +134,8 @@ public final class PartitionLeaders {
 
         private CompletableFuture<Void> pause() {
             CompletableFuture<Void> event = nextEvent.get();
-            RequestTimer.Alarm alarm = timer.after(POLL_INTERVAL, () -> event.cancel(false));
+            long delayNanos = Math.max(POLL_INTERVAL.toNanos(), (nanoTime.getAsLong() - startNanos) / POLLS_PER_AGE);
+            RequestTimer.Alarm alarm = timer.after(Duration.ofNanos(delayNanos), () -> event.cancel(false));
             return event.handleAsync(
                     (done, cancelled) -> {
                         alarm.cancel();

@@ -70,6 +70,7 @@ public final class NewReplicas {
             Set<PartitionId> first = new HashSet<>(blank);
             first.removeAll(recorded);
             write(blank);
+            neverOpened.retainAll(blank);
             neverOpened.addAll(first);
         }
     }

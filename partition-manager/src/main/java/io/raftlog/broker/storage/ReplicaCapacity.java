@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
@@ -32,29 +33,68 @@ public record ReplicaCapacity(int replicas, String limit) {
     /** The heap budgeted per replica. About 80 KiB were measured with 1,000 idle replicas. */
     private static final long HEAP_PER_REPLICA = 128 << 10;
 
-    private static final long OTHER_HEAP = 64 << 20;
+    /** The memory budgeted per replica, most of which is thread stacks. About 600 KiB were measured. */
+    private static final long MEMORY_PER_REPLICA = 600 << 10;
 
-    private static final List<Path> THREAD_LIMITS = List.of(
-            Path.of("/sys/fs/cgroup/pids.max"),
-            Path.of("/sys/fs/cgroup/pids/pids.max"),
-            Path.of("/proc/sys/kernel/threads-max"),
-            Path.of("/proc/sys/kernel/pid_max"));
+    /** Replicas may take a third of the heap, because callers may hold up to two thirds. */
+    private static final int HEAP_DIVISOR = 3;
+
+    /** Replicas may take half of the memory. The rest is for the heap and the page cache. */
+    private static final int MEMORY_DIVISOR = 2;
+
+    private static final Path CGROUPS = Path.of("/sys/fs/cgroup");
+
+    private static final List<Path> KERNEL_THREAD_LIMITS =
+            List.of(Path.of("/proc/sys/kernel/threads-max"), Path.of("/proc/sys/kernel/pid_max"));
 
     /** Reads the limits of this process. */
     public static ReplicaCapacity now() {
-        long threads =
-                THREAD_LIMITS.stream().mapToLong(ReplicaCapacity::read).min().orElse(Long.MAX_VALUE);
+        long threads = Stream.concat(KERNEL_THREAD_LIMITS.stream(), cgroupThreadLimits(ownCgroups()))
+                .mapToLong(ReplicaCapacity::read)
+                .min()
+                .orElse(Long.MAX_VALUE);
         return of(
                 OpenFileLimit.now(),
                 threads,
-                ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getMax());
+                ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getMax(),
+                ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                        ? system.getTotalMemorySize()
+                        : Long.MAX_VALUE);
+    }
+
+    private static List<String> ownCgroups() {
+        try {
+            return Files.readAllLines(Path.of("/proc/self/cgroup"));
+        } catch (IOException e) {
+            LOG.debug("this process has no cgroups", e);
+            return List.of();
+        }
+    }
+
+    /**
+     * Returns the files that may limit the threads of a process: those of its cgroup and of each ancestor. The limit
+     * of a container is in the root, and that of a systemd unit further down.
+     *
+     * @param cgroups the lines of {@code /proc/PID/cgroup}, each {@code ID:CONTROLLERS:PATH}
+     */
+    static Stream<Path> cgroupThreadLimits(List<String> cgroups) {
+        return cgroups.stream()
+                .map(line -> line.split(":", 3))
+                // Cgroup v2 has one hierarchy, whose list of controllers is empty.
+                .filter(fields -> fields.length == 3 && (fields[1].isEmpty() || fields[1].equals("pids")))
+                .flatMap(fields -> {
+                    Path root = CGROUPS.resolve(fields[1]);
+                    return Stream.iterate(Path.of(root + fields[2]), group -> group.startsWith(root), Path::getParent);
+                })
+                .map(group -> group.resolve("pids.max"));
     }
 
     /**
      * @param threads the thread limit of this process
      * @param heap the maximum heap size in bytes
+     * @param memory the memory of the machine or container in bytes
      */
-    static ReplicaCapacity of(OpenFileLimit files, long threads, long heap) {
+    static ReplicaCapacity of(OpenFileLimit files, long threads, long heap, long memory) {
         return Stream.of(
                         new ReplicaCapacity(
                                 files.replicas(),
@@ -63,8 +103,11 @@ public record ReplicaCapacity(int replicas, String limit) {
                                 atLeastOne((threads - OTHER_THREADS) / THREADS_PER_REPLICA),
                                 threads + " threads (TasksMax= of its systemd unit, or the container's limit of pids)"),
                         new ReplicaCapacity(
-                                atLeastOne((heap - OTHER_HEAP) / HEAP_PER_REPLICA),
-                                (heap >> 20) + " MiB of heap (-Xmx in RAFTLOG_JAVA_OPTS)"))
+                                atLeastOne(heap / HEAP_DIVISOR / HEAP_PER_REPLICA),
+                                (heap >> 20) + " MiB of heap (-Xmx in RAFTLOG_JAVA_OPTS)"),
+                        new ReplicaCapacity(
+                                atLeastOne(memory / MEMORY_DIVISOR / MEMORY_PER_REPLICA),
+                                (memory >> 20) + " MiB of memory (the machine's, or the container's limit)"))
                 .min(Comparator.comparingInt(ReplicaCapacity::replicas))
                 .orElseThrow();
     }

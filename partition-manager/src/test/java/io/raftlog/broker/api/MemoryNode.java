@@ -80,7 +80,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     final Set<Integer> suspected = new HashSet<>();
 
     public final Map<PartitionId, MemoryPartition> partitions = new LinkedHashMap<>();
-    final LatestMetadata images = new LatestMetadata();
+    public final LatestMetadata images = new LatestMetadata();
     public final List<Command> proposed = new ArrayList<>();
     public final ServingGate gate = new ServingGate();
     public final InFlightLimit inFlight = new InFlightLimit(IN_FLIGHT);
@@ -98,6 +98,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     private final MetadataStateMachine machine = new MetadataStateMachine(images);
     private final List<Runnable> due = new ArrayList<>();
     private long index;
+    private CompletableFuture<Void> commits = CompletableFuture.completedFuture(null);
 
     /** If present, supplies the exception with which every proposal fails. */
     Optional<Supplier<Throwable>> failure = Optional.empty();
@@ -222,7 +223,13 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     public CompletableFuture<MetadataReply> propose(Command command) {
         proposed.add(command);
         return failure.<CompletableFuture<MetadataReply>>map(why -> CompletableFuture.failedFuture(why.get()))
-                .orElseGet(() -> CompletableFuture.completedFuture(apply(command)));
+                .orElseGet(() -> commits.thenApply(released -> apply(command)));
+    }
+
+    /** Delays all proposals until the returned future completes. If it fails, they fail too. */
+    public CompletableFuture<Void> holdProposals() {
+        commits = new CompletableFuture<>();
+        return commits;
     }
 
     @Override

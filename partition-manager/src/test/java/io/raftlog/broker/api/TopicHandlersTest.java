@@ -20,10 +20,12 @@ import io.raftlog.protocol.v1.PartitionInfo;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftMember;
+import java.net.InetAddress;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
@@ -117,6 +119,20 @@ class TopicHandlersTest {
     }
 
     @Test
+    void aNodeWithStaleMetadataDeletesTheCurrentTopicOfAName() {
+        UUID earlier = node.topic("orders", 1).id();
+        var lag = node.holdProposals();
+
+        CompletableFuture<RegisteredTopic> deleted = topics.delete("orders", false);
+        node.apply(Commands.deleteTopic(earlier));
+        node.apply(Commands.createTopic(new UUID(7, 0), "orders", 1, 3, Map.of(), 0, List.of()));
+        lag.complete(null);
+
+        assertThat(deleted).isCompleted();
+        assertThat(node.images.latest().topics()).isEmpty();
+    }
+
+    @Test
     void anUnknownTopicIsRefusedWithSimilarNames() {
         node.topic("orders", 1);
 
@@ -167,6 +183,7 @@ class TopicHandlersTest {
 
     private CompletableFuture<TopicInfo> create(String name, boolean dryRun) {
         return topics.create(
+                        Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"),
                         CreateTopicRequest.newBuilder()
                                 .setName(name)
                                 .setDryRun(dryRun)

@@ -3,6 +3,7 @@ package io.raftlog.broker.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -18,7 +19,7 @@ class ReplicaCapacityTest {
         assertThat(of(1_960, MANY, LARGE).limit()).startsWith("1960 open files").contains("ulimit -n");
         assertThat(of(MANY, 2_050, LARGE).replicas()).isEqualTo(300);
         assertThat(of(MANY, 2_050, LARGE).limit()).startsWith("2050 threads").contains("TasksMax");
-        assertThat(of(MANY, MANY, 128 << 20).replicas()).isEqualTo(512);
+        assertThat(of(MANY, MANY, 128 << 20).replicas()).isEqualTo(341);
         assertThat(of(MANY, MANY, 128 << 20).limit())
                 .startsWith("128 MiB of heap")
                 .contains("-Xmx");
@@ -42,6 +43,27 @@ class ReplicaCapacityTest {
         assertThat(of(20_000, 32_768, 384 << 20).replicas()).isGreaterThanOrEqualTo(1_000);
     }
 
+    @Test
+    void replicasTakeAThirdOfTheHeapAndHalfOfTheMemory() {
+        ReplicaCapacity container = ReplicaCapacity.of(new OpenFileLimit(MANY, 100), MANY, LARGE, 1_200 << 20);
+
+        assertThat(of(MANY, MANY, 384 << 20).replicas()).isEqualTo(1_024);
+        assertThat(container.replicas()).isEqualTo(1_024);
+        assertThat(container.limit()).startsWith("1200 MiB of memory");
+    }
+
+    @Test
+    void theThreadLimitsOfASystemdUnitAndOfItsAncestorsAreFound() {
+        assertThat(ReplicaCapacity.cgroupThreadLimits(
+                        List.of("0::/system.slice/raftlog.service", "4:cpu:/a", "3:pids:/")))
+                .map(Path::toString)
+                .containsExactly(
+                        "/sys/fs/cgroup/system.slice/raftlog.service/pids.max",
+                        "/sys/fs/cgroup/system.slice/pids.max",
+                        "/sys/fs/cgroup/pids.max",
+                        "/sys/fs/cgroup/pids/pids.max");
+    }
+
     /** Files in {@code /proc/sys} report end of file after the first read, even a short one. */
     @Test
     @EnabledOnOs(OS.LINUX)
@@ -52,6 +74,6 @@ class ReplicaCapacityTest {
     }
 
     private static ReplicaCapacity of(long files, long threads, long heap) {
-        return ReplicaCapacity.of(new OpenFileLimit(files, 100), threads, heap);
+        return ReplicaCapacity.of(new OpenFileLimit(files, 100), threads, heap, Long.MAX_VALUE);
     }
 }

@@ -183,6 +183,11 @@
   raftlog: rejects replicas beyond `max.replicas`, 2,000 by default, or beyond the resource limits of the process
   reason: each replica needs threads and file descriptors, and all nodes of a topic would run out of them at the same time
 
+- subject: "`CreateTopics` and `CreatePartitions`"
+  kafka: assigns the leaders, and responds before the replicas are open
+  raftlog: responds when the leaders are elected. If that takes longer than the request's timeout, as it may for hundreds of partitions, it returns `REQUEST_TIMED_OUT`, and the partitions exist
+  reason: clients expect a new partition to have a leader, and a leader is elected by its replicas
+
 - subject: "`min.insync.replicas`"
   kafka: is 1 by default, and can require all replicas
   raftlog: is always a majority. A value above the majority is rejected

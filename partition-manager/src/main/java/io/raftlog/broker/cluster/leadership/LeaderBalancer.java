@@ -9,10 +9,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -48,7 +49,9 @@ public final class LeaderBalancer {
     private final RaftGroups groups;
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
-    private final Consumer<PartitionId> appendNoOp;
+    private final Function<PartitionId, CompletableFuture<?>> appendNoOp;
+    /** The no-ops that were in flight at the start of the pass, or were proposed since. */
+    private final Map<PartitionId, CompletableFuture<?>> noOps = new HashMap<>();
     /**
      * The number of consecutive passes in which each partition's preferred leader was eligible. The count is negative
      * during a backoff.
@@ -70,7 +73,7 @@ public final class LeaderBalancer {
             RaftGroups groups,
             Duration contactTimeout,
             IntPredicate mayLead,
-            Consumer<PartitionId> appendNoOp) {
+            Function<PartitionId, CompletableFuture<?>> appendNoOp) {
         this.nodeId = nodeId;
         this.images = images;
         this.groups = groups;
@@ -84,6 +87,7 @@ public final class LeaderBalancer {
         Set<UUID> open = groups.open();
         eligiblePasses.keySet().retainAll(open);
         committed.keySet().retainAll(open);
+        noOps.values().removeIf(CompletableFuture::isDone);
         passesSinceTransfer.replaceAll((group, passes) -> passes + 1);
         passesSinceTransfer.values().removeIf(passes -> passes > RETURN_WINDOW_PASSES);
         for (RegisteredTopic topic : images.get().topics().values()) {
@@ -134,7 +138,7 @@ public final class LeaderBalancer {
         if (idle && behind) {
             // A Ratis leader learns a follower's position only from responses to entries, not to heartbeats. Without a
             // new entry, a follower that came back to an idle group would seem to lag forever.
-            appendNoOp.accept(id);
+            noOps.computeIfAbsent(id, appendNoOp);
             return false;
         }
         return TransferTargets.caughtUp(status, contactTimeout).anyMatch(follower -> follower.nodeId() == preferred);

@@ -5,7 +5,6 @@ import io.raftlog.broker.storage.LocalReplicas;
 import io.raftlog.broker.storage.NewReplicas;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.PartitionAssignment;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
@@ -16,32 +15,33 @@ import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaHistory;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Opens and closes Raft groups on this node until they match the replica assignment in the metadata. A group is deleted
  * only if the metadata says so: its topic has a tombstone, or the replica was moved away. A group that the metadata
- * does not mention is kept.
+ * does not mention is kept. {@link ReplicaBacklog} decides the order.
  *
  * <p>Confined to one thread.
  */
 public final class ReplicaReconciler {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaReconciler.class);
-
-    @FunctionalInterface
-    private interface OpenAction {
-        void run() throws IOException;
-    }
 
     private final int nodeId;
     private final UUID metadataGroup;
@@ -50,19 +50,14 @@ public final class ReplicaReconciler {
     private final LocalReplicas replicas;
     private final NewReplicas newReplicas;
     private final Consumer<Command> reports;
-    /** The last failure of each group, so that a recurring failure is logged only once. */
-    private final Map<UUID, String> failing = new HashMap<>();
+    /** The last failure of each replica, so that a recurring failure is logged only once. */
+    private final Map<PartitionId, String> failing = new HashMap<>();
 
-    private final Set<UUID> unknownGroups = new HashSet<>();
-    /**
-     * The open groups at the start of the pass. They are cached, because listing them reads the state of every group.
-     */
-    private Set<UUID> alreadyOpen = Set.of();
-
-    /** The replicas on this node that had never held an entry at the start of the pass, according to the metadata. */
-    private Set<PartitionId> blank = Set.of();
-
-    private boolean settled;
+    private final Set<PartitionId> unknownGroups = new HashSet<>();
+    /** The replicas to delete, in the order in which they were found, so that none waits forever. */
+    private final Set<PartitionId> obsolete = new LinkedHashSet<>();
+    /** What remains of the first pass's backlog; null before that pass. */
+    private @Nullable Set<PartitionId> initialBacklog;
 
     /**
      * @param latest the current metadata
@@ -86,70 +81,132 @@ public final class ReplicaReconciler {
     }
 
     /**
-     * Runs one pass. Failures are retried in the next pass. Groups are deleted last, and if the metadata changes
-     * meanwhile, the remaining deletions are left to the next pass: a new topic must not wait until a large old topic
-     * is deleted.
+     * Runs one pass. If the metadata changes, the pass ends as soon as it has completed a round of its backlog, and the
+     * caller must run another. Failures are retried in the next pass.
      *
-     * @return whether the last complete pass left nothing to do
+     * @return whether no replica is failing, and the work that the first pass found is done. Later work does not count,
+     *     because a node would otherwise never become ready while topics keep being created
      */
     public boolean reconcile(MetadataImage image) {
-        alreadyOpen = groups.open();
-        blank = image.membership().blankOn(nodeId);
+        Set<PartitionId> blank = image.membership().blankOn(nodeId);
         newReplicas.expect(blank);
-        Set<UUID> assigned = new HashSet<>();
+        Set<PartitionId> assigned = assigned(image);
+        Set<PartitionId> open = partitionsOf(groups.open());
+        Set<PartitionId> quarantined = partitionsOf(groups.quarantined().keySet());
+        Set<PartitionId> present =
+                Stream.of(open, quarantined, onDisk()).flatMap(Set::stream).collect(Collectors.toSet());
+        findObsolete(present, assigned, image);
+
+        List<PartitionId> missing = new ArrayList<>();
+        for (PartitionId id : assigned) {
+            Optional<Reassignment> incoming = incoming(id, image);
+            Reassignment.Phase phase = incoming.map(Reassignment::phase).orElse(Reassignment.Phase.ADDING);
+            if (phase == Reassignment.Phase.WIPING) {
+                if (delete(id, image.nameOf(id) + ", to be rebuilt")) {
+                    reports.accept(Commands.stepDone(incoming.orElseThrow()));
+                }
+            } else if (phase != Reassignment.Phase.ADDING || open.contains(id)) {
+                succeeded(id, image.nameOf(id));
+            } else if (quarantined.contains(id)) {
+                requestRebuild(id, image);
+            } else {
+                missing.add(id);
+            }
+        }
+        // If the node's capacity was lowered, the replicas that it already had are still opened.
+        int capacity = Math.max(
+                assigned.size(),
+                image.node(nodeId).map(RegisteredNode::capacity).orElse(0));
+        int held = assigned.size() - missing.size() + obsolete.size();
+        ReplicaBacklog remaining = work(ReplicaBacklog.of(image, missing, obsolete, capacity - held), blank, image);
+
+        reportBegun(blank);
+        reportDeleted(assigned, image);
+        failing.keySet().removeIf(id -> !assigned.contains(id) && !obsolete.contains(id));
+        if (initialBacklog == null) {
+            initialBacklog = new HashSet<>(remaining.partitions());
+        }
+        initialBacklog.retainAll(remaining.partitions());
+        return failing.isEmpty() && initialBacklog.isEmpty();
+    }
+
+    /** Performs the steps of a backlog, and returns those that are left for the next pass. */
+    private ReplicaBacklog work(ReplicaBacklog all, Set<PartitionId> blank, MetadataImage image) {
+        ReplicaBacklog backlog = all;
+        for (var step = backlog.next(); step.isPresent(); step = backlog.next()) {
+            PartitionId id = step.get().partition();
+            boolean succeeded = step.get() instanceof ReplicaBacklog.Open
+                    ? open(id, blank.contains(id), image)
+                    : delete(
+                            id,
+                            image.nameOf(id)
+                                    + (image.contains(id) ? ", which has left this node" : ", whose topic is deleted"));
+            backlog = backlog.after(step.get(), succeeded);
+            if (backlog.hasCompletedRound() && latest.get().version() != image.version()) {
+                break;
+            }
+        }
+        return backlog;
+    }
+
+    /** The partitions of which this node has a replica or is receiving one, according to the metadata. */
+    private Set<PartitionId> assigned(MetadataImage image) {
+        Set<PartitionId> assigned = new LinkedHashSet<>();
         for (RegisteredTopic topic : image.topics().values()) {
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                PartitionAssignment assignment = topic.partitions().get(partition);
                 PartitionId id = topic.partitionId(partition);
-                String name = topic.name() + "/" + partition;
-                Reassignment reassignment = image.membership()
-                        .reassignment(id)
-                        .filter(step -> step.incoming() == nodeId)
-                        .orElse(null);
-                if (reassignment != null) {
-                    assigned.add(id.asUuid());
-                    applyReassignment(reassignment, name, members(assignment, image));
-                } else if (assignment.replicas().contains(nodeId)) {
-                    assigned.add(id.asUuid());
-                    openAssigned(id, name, assignment, image);
+                if (topic.partitions().get(partition).replicas().contains(nodeId)
+                        || incoming(id, image).isPresent()) {
+                    assigned.add(id);
                 }
             }
         }
-        Set<UUID> present = present();
-        present.removeAll(assigned);
-        for (UUID group : present) {
-            boolean deleted = close(group, image);
-            // End the pass early only after a successful deletion. This ensures progress while the metadata keeps
-            // changing, even if some replica cannot be deleted.
-            if (deleted && latest.get().version() != image.version()) {
-                return settled;
-            }
-        }
-        reportBegun();
-        reportDeleted(assigned, image);
-        failing.keySet().removeIf(group -> !assigned.contains(group) && !present.contains(group));
-        settled = failing.isEmpty();
-        return settled;
+        return assigned;
     }
 
-    /**
-     * Returns the partition groups on this node: those that are open or quarantined, and those of which only files
-     * exist, for example after a crash.
-     */
-    private Set<UUID> present() {
-        Set<UUID> present = new HashSet<>(groups.open());
-        present.addAll(groups.quarantined().keySet());
-        present.remove(metadataGroup);
+    /** The reassignment of a partition, if this node is its incoming replica. */
+    private Optional<Reassignment> incoming(PartitionId id, MetadataImage image) {
+        return image.membership().reassignment(id).filter(step -> step.incoming() == nodeId);
+    }
+
+    private Set<PartitionId> partitionsOf(Set<UUID> groupIds) {
+        return groupIds.stream()
+                .filter(group -> !group.equals(metadataGroup))
+                .map(PartitionId::fromUuid)
+                .collect(Collectors.toSet());
+    }
+
+    /** The replicas that have files. After a crash, some of them may have no Raft group. */
+    private Set<PartitionId> onDisk() {
         try {
-            replicas.onDisk().forEach(id -> present.add(id.asUuid()));
+            return replicas.onDisk();
         } catch (IOException e) {
             LOG.warn("cannot list the replicas on disk", e);
+            return Set.copyOf(obsolete);
         }
-        return present;
     }
 
-    private static List<RaftMember> members(PartitionAssignment assignment, MetadataImage image) {
-        return assignment.replicas().stream()
+    private void findObsolete(Set<PartitionId> present, Set<PartitionId> assigned, MetadataImage image) {
+        List<PartitionId> found = new ArrayList<>();
+        for (PartitionId id : present) {
+            if (assigned.contains(id)) {
+                continue;
+            }
+            if (image.deletedTopics().contains(id.topicId())
+                    || image.membership().hasLeft(id, nodeId)) {
+                found.add(id);
+            } else if (unknownGroups.add(id)) {
+                LOG.warn("group {} is not in the metadata; keeping it", id.asUuid());
+            }
+        }
+        // The order is the same on all nodes, so that a group does not keep running without its quorum.
+        found.sort(Comparator.comparing(PartitionId::asUuid));
+        obsolete.retainAll(Set.copyOf(found));
+        obsolete.addAll(found);
+    }
+
+    private static List<RaftMember> members(PartitionId id, MetadataImage image) {
+        return image.topic(id.topicId()).orElseThrow().partitions().get(id.partition()).replicas().stream()
                 .map(replica -> image.node(replica)
                         .map(RegisteredNode::raftAddress)
                         .map(address -> new RaftMember(replica, address))
@@ -157,91 +214,56 @@ public final class ReplicaReconciler {
                 .toList();
     }
 
-    private void openAssigned(PartitionId id, String name, PartitionAssignment assignment, MetadataImage image) {
-        List<RaftMember> members = members(assignment, image);
-        boolean usable = open(id.asUuid(), name, () -> groups.add(id.asUuid(), members, history(id)));
-        boolean replicated = members.size() > 1;
-        // A reassignment in progress is finished first; it may move this replica elsewhere anyway.
-        if (!usable && replicated && image.membership().reassignment(id).isEmpty()) {
-            reports.accept(Commands.rebuildReplica(id, nodeId));
-        }
-    }
-
-    private ReplicaHistory history(PartitionId id) throws IOException {
-        return blank.contains(id) ? newReplicas.open(id) : ReplicaHistory.HELD_ENTRIES;
-    }
-
-    /** Performs this node's part of a reassignment in which it is the incoming replica. */
-    private void applyReassignment(Reassignment reassignment, String name, List<RaftMember> members) {
-        UUID group = reassignment.partition().asUuid();
-        switch (reassignment.phase()) {
-            case ADDING -> {
-                if (!open(group, name, () -> groups.join(group, members))) {
-                    reports.accept(Commands.rebuildReplica(reassignment.partition(), nodeId));
-                }
-            }
-            case WIPING ->
-                delete(group, name + ", to be rebuilt", () -> reports.accept(Commands.stepDone(reassignment)));
-            case QUEUED, REVERTING, REMOVING -> succeeded(group, name);
-        }
-    }
-
-    /** Opens a replica. Returns false only if it is quarantined, in which case a retry would not help. */
-    private boolean open(UUID group, String name, OpenAction action) {
-        if (alreadyOpen.contains(group)) {
-            succeeded(group, name);
-            return true;
-        }
-        try {
-            action.run();
-            replicas.serve(PartitionId.fromUuid(group));
-            succeeded(group, name);
-            LOG.info("opened replica of {} ({})", name, group);
-        } catch (GroupQuarantinedException e) {
-            // A quarantine does not count as a failure, because the node can serve all its other replicas.
-            failing.remove(group);
-            return false;
-        } catch (IOException | RuntimeException e) {
-            failed(group, "cannot open replica of " + name, e);
-        }
-        return true;
-    }
-
     /**
-     * Deletes a group that is no longer assigned to this node, if the metadata allows it. Returns whether the group was
-     * deleted.
+     * Opens a replica, and returns whether it is open.
+     *
+     * @param blank whether the replica has never held an entry, according to the metadata
      */
-    private boolean close(UUID group, MetadataImage image) {
-        PartitionId id = PartitionId.fromUuid(group);
-        if (image.deletedTopics().contains(id.topicId())) {
-            return delete(group, "of a deleted topic", () -> {});
-        } else if (image.membership().hasLeft(id, nodeId)) {
-            return delete(group, "that has left this node", () -> {});
-        } else if (unknownGroups.add(group)) {
-            LOG.warn("group {} is not in the metadata; keeping it", group);
+    private boolean open(PartitionId id, boolean blank, MetadataImage image) {
+        String name = image.nameOf(id);
+        try {
+            if (incoming(id, image).isPresent()) {
+                groups.join(id.asUuid(), members(id, image));
+            } else {
+                groups.add(id.asUuid(), members(id, image), blank ? newReplicas.open(id) : ReplicaHistory.HELD_ENTRIES);
+            }
+            replicas.serve(id);
+            succeeded(id, name);
+            LOG.info("opened replica of {} ({})", name, id.asUuid());
+            return true;
+        } catch (GroupQuarantinedException e) {
+            requestRebuild(id, image);
+        } catch (IOException | RuntimeException e) {
+            failed(id, "cannot open replica of " + name, e);
         }
         return false;
     }
 
-    /**
-     * @param then runs once all files are deleted
-     * @return false if the deletion failed
-     */
-    private boolean delete(UUID group, String what, Runnable then) {
-        PartitionId id = PartitionId.fromUuid(group);
+    private void requestRebuild(PartitionId quarantined, MetadataImage image) {
+        // A quarantine does not count as a failure, because the node can serve all its other replicas.
+        failing.remove(quarantined);
+        // A reassignment to another node is finished first; it may move this replica elsewhere anyway.
+        boolean due = image.membership()
+                .reassignment(quarantined)
+                .map(step -> step.incoming() == nodeId)
+                .orElseGet(() -> members(quarantined, image).size() > 1);
+        if (due) {
+            reports.accept(Commands.rebuildReplica(quarantined, nodeId));
+        }
+    }
+
+    /** Closes a replica and deletes its files. Returns false if that failed. */
+    private boolean delete(PartitionId id, String description) {
         try {
-            boolean existed = groups.open().contains(group) || replicas.onDisk().contains(id);
             replicas.retire(id);
-            groups.remove(group);
+            groups.remove(id.asUuid());
             replicas.discard(id);
-            succeeded(group, group.toString());
-            if (existed) {
-                LOG.info("deleted replica {} {}", group, what);
-            }
-            then.run();
+            obsolete.remove(id);
+            failing.remove(id);
+            LOG.info("deleted replica of {}", description);
             return true;
         } catch (IOException | RuntimeException e) {
-            failed(group, "cannot delete replica " + what, e);
+            failed(id, "cannot delete replica of " + description, e);
             return false;
         }
     }
@@ -250,7 +272,7 @@ public final class ReplicaReconciler {
      * Reports the new replicas that have received their first entries. Once a replica is reported, finding it empty is
      * treated as data loss, so it is reported only after its entries are durable.
      */
-    private void reportBegun() {
+    private void reportBegun(Set<PartitionId> blank) {
         List<PartitionId> begun = new ArrayList<>();
         for (PartitionId partition : blank) {
             if (groups.status(partition.asUuid())
@@ -267,25 +289,24 @@ public final class ReplicaReconciler {
     /**
      * Reports the replicas that were moved off this node and whose files have been deleted, possibly before a crash.
      */
-    private void reportDeleted(Set<UUID> kept, MetadataImage image) {
+    private void reportDeleted(Set<PartitionId> assigned, MetadataImage image) {
         image.membership().departed().forEach((partition, nodeIds) -> {
-            UUID group = partition.asUuid();
-            if (nodeIds.contains(nodeId) && !kept.contains(group) && !failing.containsKey(group)) {
+            if (nodeIds.contains(nodeId) && !assigned.contains(partition) && !obsolete.contains(partition)) {
                 reports.accept(Commands.replicaDeleted(partition, nodeId));
             }
         });
     }
 
-    private void succeeded(UUID group, String name) {
-        if (failing.remove(group) != null) {
+    private void succeeded(PartitionId id, String name) {
+        if (failing.remove(id) != null) {
             LOG.info("{} has recovered", name);
         }
     }
 
-    private void failed(UUID group, String what, Exception failure) {
+    private void failed(PartitionId id, String what, Exception failure) {
         String reason = failure.toString();
-        if (!Objects.equals(failing.put(group, reason), reason)) {
-            LOG.warn("{} ({}); it will be retried", what, group, failure);
+        if (!Objects.equals(failing.put(id, reason), reason)) {
+            LOG.warn("{} ({}); it will be retried", what, id.asUuid(), failure);
         }
     }
 }

@@ -42,7 +42,7 @@ final class ClusterService {
         endpoints.unary(
                 ClusterGrpc.getCreateTopicMethod(),
                 request -> List.of(CREATE.topic(request.getName())),
-                (caller, request) -> handlers.topics().create(request, List.of()));
+                (caller, request) -> handlers.topics().create(caller, request, List.of()));
         endpoints.unary(
                 ClusterGrpc.getAlterTopicMethod(),
                 ClusterService::permissions,

@@ -22,6 +22,7 @@ import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.Error;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -136,11 +137,12 @@ final class GrpcEndpoints {
     }
 
     private static Caller caller(ServerCall<?, ?> call) {
+        SocketAddress peer = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         return Caller.anonymous(
-                call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress remote
-                                && remote.getAddress() != null
+                peer instanceof InetSocketAddress remote && remote.getAddress() != null
                         ? remote.getAddress()
-                        : InetAddress.getLoopbackAddress());
+                        : InetAddress.getLoopbackAddress(),
+                String.valueOf(peer));
     }
 
     /** Creates error responses for a method whose response has the field {@code error}. */

@@ -62,8 +62,9 @@ final class GroupRequests {
      */
     private static final int CREATE_TOPICS_TIMEOUT_MS = 3_000;
 
-    /** The results of a topic creation after which the topic exists, though possibly without leaders yet. */
-    private static final Set<Errors> CREATED = Set.of(Errors.NONE, Errors.TOPIC_ALREADY_EXISTS);
+    /** The results of a topic creation that are no failure: the topic exists, or its creation is slow. */
+    private static final Set<Errors> CREATED =
+            Set.of(Errors.NONE, Errors.TOPIC_ALREADY_EXISTS, Errors.REQUEST_TIMED_OUT);
 
     private final KafkaBackend backend;
     private final KafkaGroups groups;

@@ -15,7 +15,7 @@ import org.apache.kafka.common.requests.RequestContext;
  */
 record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder order) {
     static Caller caller(RequestContext context) {
-        return new Caller(context.principal().toString(), context.clientAddress());
+        return new Caller(context.principal().toString(), context.clientAddress(), context.connectionId());
     }
 
     ApiKeys key() {

@@ -71,19 +71,21 @@ final class TopicRequests {
 
     void serveIn(KafkaApis apis) {
         apis.<CreateTopicsRequest>serve(
-                ApiKeys.CREATE_TOPICS, (context, request) -> create(request.data(), name -> Optional.empty()));
+                ApiKeys.CREATE_TOPICS,
+                (context, request) -> create(KafkaRequest.caller(context), request.data(), name -> Optional.empty()));
         apis.<CreatePartitionsRequest>serve(
                 ApiKeys.CREATE_PARTITIONS, (context, request) -> addPartitions(request.data()));
     }
 
     /**
      * Returns the time that is left to wait for leaders. The wait ends before the request times out, because Kafka's
-     * clients would then retry and get TOPIC_ALREADY_EXISTS.
+     * clients would then retry and get TOPIC_ALREADY_EXISTS. A client without a timeout does not wait (KIP-4).
      */
-    private static Supplier<Duration> leaderWait(int timeoutMs) {
+    private static Supplier<Optional<Duration>> leaderWait(int timeoutMs) {
         long deadlineNanos =
                 System.nanoTime() + Math.min(Duration.ofMillis(timeoutMs).toNanos() / 5 * 4, MAX_LEADER_WAIT.toNanos());
-        return () -> Duration.ofNanos(deadlineNanos - System.nanoTime());
+        return () ->
+                timeoutMs > 0 ? Optional.of(Duration.ofNanos(deadlineNanos - System.nanoTime())) : Optional.empty();
     }
 
     private static <T> Stream<T> namedOnce(Collection<T> topics, Function<T, String> name) {
@@ -123,12 +125,12 @@ final class TopicRequests {
 
     /** Creates topics as a side effect of another request. The permission is checked for each topic. */
     CompletableFuture<CreateTopicsResponseData> createFor(Caller caller, CreateTopicsRequestData request) {
-        return create(request, name -> backend.api().admit(caller, Permission.Operation.CREATE.topic(name)));
+        return create(caller, request, name -> backend.api().admit(caller, Permission.Operation.CREATE.topic(name)));
     }
 
     private CompletableFuture<CreateTopicsResponseData> create(
-            CreateTopicsRequestData request, Function<String, Optional<Refusal>> admit) {
-        Supplier<Duration> leaderWait = leaderWait(request.timeoutMs());
+            Caller caller, CreateTopicsRequestData request, Function<String, Optional<Refusal>> admit) {
+        Supplier<Optional<Duration>> leaderWait = leaderWait(request.timeoutMs());
         long partitions = namedOnce(request.topics(), CreatableTopic::name)
                 .filter(topic -> !topic.name().equals(Topic.CLUSTER_METADATA_TOPIC_NAME))
                 .mapToLong(this::partitions)
@@ -141,6 +143,7 @@ final class TopicRequests {
                             RequestException.throwIfPresent(admit.apply(topic.name()));
                             return creation.requireFreeName(topic.name())
                                     .thenCompose(free -> creation.create(
+                                            caller,
                                             newTopic(topic).setDryRun(request.validateOnly()),
                                             assignments(topic),
                                             leaderWait))
@@ -226,7 +229,7 @@ final class TopicRequests {
     }
 
     private CompletableFuture<CreatePartitionsResponseData> addPartitions(CreatePartitionsRequestData request) {
-        Supplier<Duration> leaderWait = leaderWait(request.timeoutMs());
+        Supplier<Optional<Duration>> leaderWait = leaderWait(request.timeoutMs());
         // Use a fresh image, because the number of new partitions depends on the current count.
         CompletableFuture<MetadataImage> current = backend.metadata().freshImage();
         CompletableFuture<Long> newPartitions = current.thenApply(image -> namedOnce(

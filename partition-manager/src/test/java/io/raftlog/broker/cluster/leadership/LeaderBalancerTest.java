@@ -13,15 +13,20 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class LeaderBalancerTest {
     private final MemoryMetadata metadata = new MemoryMetadata(3);
     private final MemoryGroups groups = new MemoryGroups();
     private final List<PartitionId> noOps = new ArrayList<>();
+    private final CompletableFuture<Void> noOp = new CompletableFuture<>();
     private final Set<Integer> ineligible = new HashSet<>();
     private final LeaderBalancer balancer = new LeaderBalancer(
-            1, metadata::image, groups, Duration.ofSeconds(2), node -> !ineligible.contains(node), noOps::add);
+            1, metadata::image, groups, Duration.ofSeconds(2), node -> !ineligible.contains(node), id -> {
+                noOps.add(id);
+                return noOp;
+            });
     private final RegisteredTopic orders = metadata.create("orders", 3, 3);
     /** The second partition, whose preferred leader is node 2. */
     private final UUID second = orders.partitionId(1).asUuid();
@@ -88,6 +93,19 @@ class LeaderBalancerTest {
 
         assertThat(noOps).containsExactly(orders.partitionId(1));
         assertThat(groups.transfers).containsExactly(new Transfer(second, 2));
+    }
+
+    @Test
+    void aNoOpIsNotRepeatedWhileItIsInFlight() throws Exception {
+        groups.lead(second, 7, follower(2, 7, 10));
+        passes(5);
+        int whileInFlight = noOps.size();
+
+        noOp.cancel(false);
+        passes(1);
+
+        assertThat(whileInFlight).isEqualTo(1);
+        assertThat(noOps).hasSize(2);
     }
 
     @Test

@@ -7,10 +7,12 @@ import io.raftlog.broker.cluster.leadership.MemoryGroups;
 import io.raftlog.broker.storage.LocalReplicas;
 import io.raftlog.broker.storage.NewReplicas;
 import io.raftlog.common.FileTree;
+import io.raftlog.format.Format;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.Reassignment;
+import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
@@ -18,10 +20,13 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaHistory;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +62,7 @@ class ReplicaReconcilerTest {
         private final List<PartitionId> serving = new ArrayList<>();
         private final Set<PartitionId> onDisk = new HashSet<>();
         private final List<PartitionId> discarded = new ArrayList<>();
+        private boolean undeletable;
 
         @Override
         public Set<PartitionId> onDisk() {
@@ -75,7 +81,10 @@ class ReplicaReconcilerTest {
         }
 
         @Override
-        public void discard(PartitionId id) {
+        public void discard(PartitionId id) throws IOException {
+            if (undeletable) {
+                throw new IOException("the file system is read-only");
+            }
             onDisk.remove(id);
             discarded.add(id);
         }
@@ -119,13 +128,83 @@ class ReplicaReconcilerTest {
         };
 
         reconciler.reconcile(metadata.image());
-        assertThat(groups.members).hasSize(held - 1);
+        assertThat(groups.members).hasSize(held - 4);
 
         reconciler.reconcile(metadata.image());
         assertThat(groups.members.keySet())
                 .singleElement()
                 .extracting(group -> PartitionId.fromUuid(group).topicId())
                 .isEqualTo(metadata.image().topic("new").orElseThrow().id());
+    }
+
+    @Test
+    void topicsThatComeAndGoFasterThanTheNodeWorksDoNotPileUp() {
+        metadata.create("t0", 10, 3);
+        reconciler.reconcile(metadata.image());
+        Set<UUID> first = groups.open();
+
+        for (int i = 1; i <= 50; i++) {
+            metadata.delete("t" + (i - 1));
+            metadata.create("t" + i, 10, 3);
+            reconcileWhileTheMetadataChanges();
+
+            assertThat(groups.members).hasSizeLessThanOrEqualTo(first.size());
+        }
+
+        assertThat(files.onDisk).isNotEmpty().noneMatch(id -> first.contains(id.asUuid()));
+    }
+
+    @Test
+    void aNodeBecomesReadyAndReportsItsReplicasWhileTopicsKeepArriving() {
+        PartitionId begun = metadata.create("a", 20, 3).partitionId(0);
+        groups.statuses.put(begun.asUuid(), new RaftGroupStatus(1, 1, false, false, 0, 0, List.of()));
+        boolean ready = reconcileWhileTheMetadataChanges();
+        assertThat(ready).isFalse();
+        assertThat(reports).containsExactly(Commands.replicasBegun(1, List.of(begun)));
+
+        for (int i = 1; i <= 20; i++) {
+            metadata.apply(Commands.createTopic(new UUID(i, 0), "t" + i, 8, 3, Map.of(), i, List.of()));
+            ready = reconcileWhileTheMetadataChanges();
+        }
+
+        assertThat(ready).isTrue();
+    }
+
+    @Test
+    void replicasThatCannotBeDeletedCountAgainstTheCapacity() {
+        RegisteredNode node = metadata.image().node(1).orElseThrow();
+        metadata.apply(Commands.registerNode(
+                new RegisteredNode(1, node.directoryId(), node.clientAddress(), node.raftAddress(), 3, ""),
+                Format.NEWEST_LEVEL));
+        createOnThisNode("old", 2);
+        reconciler.reconcile(metadata.image());
+        metadata.delete("old");
+        createOnThisNode("new", 3);
+        files.undeletable = true;
+
+        assertThat(reconciler.reconcile(metadata.image())).isFalse();
+        assertThat(files.onDisk).hasSize(3);
+
+        files.undeletable = false;
+        assertThat(reconciler.reconcile(metadata.image())).isTrue();
+        assertThat(files.serving).hasSize(3).allMatch(metadata.image()::contains);
+    }
+
+    private void createOnThisNode(String name, int partitions) {
+        metadata.apply(Commands.createTopic(
+                new UUID(name.hashCode(), 0),
+                name,
+                partitions,
+                1,
+                Map.of(),
+                0,
+                Collections.nCopies(partitions, List.of(1))));
+    }
+
+    private boolean reconcileWhileTheMetadataChanges() {
+        MetadataImage before = metadata.image();
+        metadata.apply(Commands.allocateProducerIds(1, 1));
+        return reconciler.reconcile(before);
     }
 
     @Test

@@ -165,7 +165,9 @@ class KafkaPermissionsTest {
                     .as(key.name)
                     .isEqualTo(expected.message());
         }
-        assertThat(callers).hasSameSizeAs(guarded).containsOnly(Caller.anonymous(InetAddress.getLoopbackAddress()));
+        assertThat(callers)
+                .hasSameSizeAs(guarded)
+                .containsOnly(Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"));
         assertThat(counted)
                 .isEqualTo(guarded.stream().map(key -> "kafka." + key.name).toList());
         assertThat(node.proposed).isEmpty();

@@ -1,0 +1,125 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicCreator;
+import io.raftlog.model.PartitionId;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The replicas that a node still has to open and to delete, and the choice of the next step.
+ *
+ * <p>A deletion precedes each opening, so the number of replicas on the node does not grow while obsolete ones remain.
+ * Openings take turns among three orders, and one turn of each is a <i>round</i>. The orders depend only on the
+ * metadata, so all nodes open the same partitions at about the same time, as their elections require.
+ *
+ * <p>Immutable.
+ *
+ * @param free how many more replicas the node can hold now; obsolete replicas count until they are deleted
+ * @param opened the number of successful openings so far
+ * @param deleted the number of successful deletions so far
+ */
+record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int opened, int deleted) {
+    /** The work on one replica. */
+    sealed interface Step {
+        PartitionId partition();
+    }
+
+    /**
+     * @param hostLoad the number of new partitions whose topics were created from the same host as this one
+     * @param connectionLoad the same for the connection
+     */
+    record Open(PartitionId partition, long createdAtMs, int hostLoad, int connectionLoad) implements Step {}
+
+    record Delete(PartitionId partition) implements Step {}
+
+    private static final Comparator<Open> BY_ID = Comparator.comparing(
+                    (Open open) -> open.partition().topicId())
+            .thenComparingInt(open -> open.partition().partition());
+
+    /** Guarantees that every replica is opened in the end, whatever is created later. */
+    private static final Comparator<Open> OLDEST_FIRST =
+            Comparator.comparingLong(Open::createdAtMs).thenComparing(BY_ID);
+
+    /** Lets a topic overtake earlier ones, even if their creator cannot be told from its own. */
+    private static final Comparator<Open> NEWEST_FIRST =
+            Comparator.comparingLong(Open::createdAtMs).reversed().thenComparing(BY_ID);
+
+    /** Lets a topic overtake those of a client that keeps creating more. */
+    private static final Comparator<Open> LEAST_LOADED_CREATOR_FIRST = Comparator.comparingInt(Open::hostLoad)
+            .thenComparingInt(Open::connectionLoad)
+            .thenComparing(OLDEST_FIRST);
+
+    private static final List<Comparator<Open>> ORDERS =
+            List.of(LEAST_LOADED_CREATOR_FIRST, NEWEST_FIRST, OLDEST_FIRST);
+
+    /**
+     * @param missing the partitions of {@code image} whose replicas must be opened
+     * @param obsolete the replicas to delete, in this order
+     */
+    static ReplicaBacklog of(
+            MetadataImage image, Collection<PartitionId> missing, Collection<PartitionId> obsolete, int free) {
+        Map<Integer, Integer> hostLoads = new HashMap<>();
+        Map<TopicCreator, Integer> connectionLoads = new HashMap<>();
+        for (PartitionId blank : image.membership().blank().keySet()) {
+            image.topic(blank.topicId()).map(RegisteredTopic::creator).ifPresent(creator -> {
+                hostLoads.merge(creator.host(), 1, Integer::sum);
+                connectionLoads.merge(creator, 1, Integer::sum);
+            });
+        }
+        List<Open> openings = missing.stream()
+                .map(id -> {
+                    RegisteredTopic topic = image.topic(id.topicId()).orElseThrow();
+                    return new Open(
+                            id,
+                            topic.createdAtMs(),
+                            hostLoads.getOrDefault(topic.creator().host(), 0),
+                            connectionLoads.getOrDefault(topic.creator(), 0));
+                })
+                .toList();
+        return new ReplicaBacklog(openings, obsolete.stream().map(Delete::new).toList(), free, 0, 0);
+    }
+
+    /** The next step; empty if nothing is left, or if failed deletions leave no room for the missing replicas. */
+    Optional<Step> next() {
+        boolean canOpen = !missing.isEmpty() && free > 0;
+        if (!obsolete.isEmpty() && (deleted <= opened || !canOpen)) {
+            return Optional.of(obsolete.get(0));
+        }
+        return canOpen
+                ? missing.stream().min(ORDERS.get(opened % ORDERS.size())).map(Step.class::cast)
+                : Optional.empty();
+    }
+
+    /** The backlog without a step. A failed step uses no turn, so it does not keep the steps behind it waiting. */
+    ReplicaBacklog after(Step step, boolean succeeded) {
+        int done = succeeded ? 1 : 0;
+        return step instanceof Open
+                ? new ReplicaBacklog(without(missing, step), obsolete, free - done, opened + done, deleted)
+                : new ReplicaBacklog(missing, without(obsolete, step), free + done, opened, deleted + done);
+    }
+
+    /** Whether every order has had its turn. From then on, a backlog from newer metadata may replace this one. */
+    boolean hasCompletedRound() {
+        return opened >= ORDERS.size() || deleted > ORDERS.size();
+    }
+
+    /** The partitions of all remaining steps. */
+    Set<PartitionId> partitions() {
+        return Stream.<Step>concat(missing.stream(), obsolete.stream())
+                .map(Step::partition)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    private static <T> List<T> without(List<T> steps, Step step) {
+        return steps.stream().filter(other -> !other.equals(step)).toList();
+    }
+}
