@@ -49,4 +49,17 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- Since Spring Boot 4, Kafka's auto-configuration is a starter of its own. -->
+      <id>boot4</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-kafka</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -40,11 +40,21 @@ class ReadmeTest {
                 "client-sdk/junit/src/test/java/io/raftlog/junit/OrdersTest.java"
             })
     void theJavaExamplesMatchTheirSources(String file) throws IOException {
+        assertThat(ReadmeBlocks.java()).contains(markedRegion(file));
+    }
+
+    /** {@code .ci/outside/run} runs this example. */
+    @Test
+    void theSpringExampleMatchesItsSource() throws IOException {
+        assertThat(Repository.read("docs/installing.md"))
+                .contains(markedRegion(".ci/outside/src/test/java/example/KitchenTest.java"));
+    }
+
+    private static String markedRegion(String file) throws IOException {
         Matcher region =
                 Pattern.compile("(?s)// README begins\n(.*?) *// README ends").matcher(Repository.read(file));
-
         assertThat(region.find()).isTrue();
-        assertThat(ReadmeBlocks.java()).contains(region.group(1).stripTrailing().stripIndent() + "\n");
+        return region.group(1).stripTrailing().stripIndent() + "\n";
     }
 
     @Test

@@ -4,7 +4,7 @@ import io.raftlog.client.RaftlogClient;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One test's exclusive lease on a shared cluster.
+ * The lease of one test, or of one test class, on a shared cluster.
  *
  * <p>Confined to the thread of the test.
  */
@@ -45,7 +45,7 @@ final class ClusterLease {
         return open;
     }
 
-    /** Resets the cluster for the next test, or discards it if the reset fails. */
+    /** Heals the cluster for the next test, and empties it unless it is persistent. Discards it if that fails. */
     void end() {
         control.end();
         boolean restored = false;
@@ -56,7 +56,9 @@ final class ClusterLease {
                 client.close();
             }
             if (cluster.isWhole()) {
-                cluster.empty();
+                if (!clusters.isPersistent()) {
+                    cluster.empty();
+                }
                 restored = true;
             }
         } finally {

@@ -66,7 +66,7 @@ final class ClusterReset {
         } catch (RaftlogException e) {
             if (e.code() == ErrorCode.GROUP_NOT_EMPTY) {
                 return Optional.of("consumer group \"" + group + "\" still has members: " + members(group)
-                        + "; close all group consumers before the test ends");
+                        + "; close all group consumers before the test ends, or use @RaftlogCluster(reset = false)");
             }
             throw e;
         }

@@ -11,6 +11,28 @@ import java.util.Map;
 final class Clusters implements AutoCloseable {
     private final Map<Integer, SharedCluster> running = new HashMap<>();
     private final Map<Integer, RaftlogClusterException> failed = new HashMap<>();
+    private final boolean persistent;
+
+    private Clusters(boolean persistent) {
+        this.persistent = persistent;
+    }
+
+    /** Returns clusters whose topics and groups are deleted after each test. */
+    static Clusters resetting() {
+        return new Clusters(false);
+    }
+
+    /**
+     * Returns at most one cluster, which keeps its topics and groups and publishes its addresses as system properties.
+     * A second cluster is refused, because a cached Spring context would silently stay connected to the first.
+     */
+    static Clusters persistent() {
+        return new Clusters(true);
+    }
+
+    boolean isPersistent() {
+        return persistent;
+    }
 
     /** Starts the cluster if there is none. After a failed start, later tests fail at once instead of trying again. */
     synchronized SharedCluster of(int nodes) {
@@ -19,12 +41,27 @@ final class Clusters implements AutoCloseable {
             throw new RaftlogClusterException(
                     "the cluster of " + nodes + " nodes could not be started for an earlier test", before);
         }
+        if (persistent && !running.isEmpty() && !running.containsKey(nodes)) {
+            throw new RaftlogClusterException("all tests with @RaftlogCluster(reset = false) share one cluster, and an"
+                    + " earlier test started it with nodes = "
+                    + running.keySet().iterator().next() + ", not " + nodes
+                    + ": use the same number in all of them");
+        }
         try {
-            return running.computeIfAbsent(nodes, SharedCluster::start);
+            return running.computeIfAbsent(nodes, this::start);
         } catch (RaftlogClusterException e) {
             failed.put(nodes, e);
             throw e;
         }
+    }
+
+    private SharedCluster start(int nodes) {
+        SharedCluster cluster = SharedCluster.start(nodes);
+        if (persistent) {
+            System.setProperty(RaftlogCluster.BOOTSTRAP_SERVERS, cluster.bootstrapServers());
+            System.setProperty(RaftlogCluster.KAFKA_SERVERS, cluster.nodes().kafkaServers());
+        }
+        return cluster;
     }
 
     /** Closes the cluster, so that the next test gets a new one. */

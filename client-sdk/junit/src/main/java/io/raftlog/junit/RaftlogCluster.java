@@ -18,7 +18,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * <p>The first test that needs the cluster starts it, which takes a few seconds. All tests of this JVM with the same
  * number of nodes share it, one at a time. Every test begins with all nodes ready, no topics and no consumer groups:
  * faults are healed after each test, and everything that it created is deleted. If that is not possible, the test that
- * caused it fails, and the next one gets a new cluster.
+ * caused it fails, and the next one gets a new cluster. For an application that outlives a test, such as a cached Spring
+ * context, see {@link #reset}.
  *
  * <p>If JUnit runs tests in parallel, tests with this annotation run one at a time, but concurrently with other tests.
  *
@@ -31,6 +32,28 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @ExtendWith(RaftlogClusterExtension.class)
 @ResourceLock("io.raftlog.junit.RaftlogCluster")
 public @interface RaftlogCluster {
+    /** The system property that holds {@link ClusterControl#bootstrapServers}, if {@link #reset} is false. */
+    String BOOTSTRAP_SERVERS = "raftlog.bootstrap.servers";
+
+    /** The system property that holds {@link ClusterControl#kafkaServers}, if {@link #reset} is false. */
+    String KAFKA_SERVERS = "raftlog.kafka.servers";
+
     /** The number of nodes, 1 to 5. A cluster needs at least three to survive the loss of one. */
     int nodes() default 3;
+
+    /**
+     * Whether topics and consumer groups are deleted after each test. If false:
+     *
+     * <ul>
+     *   <li>Topics, groups and their members remain. Faults are still healed after each test.
+     *   <li>The cluster starts before the test class is instantiated. Its addresses are then in the system properties
+     *       {@value #KAFKA_SERVERS} and {@value #BOOTSTRAP_SERVERS}.
+     *   <li>Constructors, and {@code @BeforeAll} and {@code @AfterAll} methods, can have parameters too. These are
+     *       closed after the class.
+     *   <li>The cluster runs until the JVM has exited, so shutdown hooks can still use it.
+     * </ul>
+     *
+     * <p>All such tests of a JVM share one cluster, so they must agree on {@link #nodes}. Tests that reset never use it.
+     */
+    boolean reset() default true;
 }

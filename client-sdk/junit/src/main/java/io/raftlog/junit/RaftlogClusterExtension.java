@@ -4,37 +4,67 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolutionException;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
+import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * Leases the cluster to each test, and resets it afterwards. {@link RaftlogCluster} describes what tests can rely on.
+ * Leases a cluster to each test, and to each class that does not reset it. {@link RaftlogCluster} describes what tests
+ * can rely on.
  */
-final class RaftlogClusterExtension implements BeforeEachCallback, AfterEachCallback, ParameterResolver {
+final class RaftlogClusterExtension
+        implements TestInstancePreConstructCallback,
+                BeforeAllCallback,
+                BeforeEachCallback,
+                AfterEachCallback,
+                AfterAllCallback,
+                ParameterResolver {
     private static final Namespace NAMESPACE = Namespace.create(RaftlogClusterExtension.class);
     private static final Set<Class<?>> INJECTED = Set.of(RaftlogClient.class, Admin.class, ClusterControl.class);
 
+    /**
+     * Static, because a build tool may launch JUnit once for each class, while Spring caches its contexts for the whole
+     * JVM.
+     */
+    private static final Clusters PERSISTENT = Clusters.persistent();
+
+    /** With {@code Lifecycle.PER_CLASS}, Spring loads its context for the test instance before {@link #beforeAll}. */
+    @Override
+    public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
+        beforeAll(context);
+    }
+
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        annotation(context).filter(cluster -> !cluster.reset()).ifPresent(cluster -> lease(context, cluster));
+    }
+
     @Override
     public void beforeEach(ExtensionContext context) {
-        int nodes = annotation(context).nodes();
-        // The clusters are kept in the root context's store, so that JUnit closes them after the last test.
-        Clusters clusters = context.getRoot()
-                .getStore(NAMESPACE)
-                .getOrComputeIfAbsent(Clusters.class, c -> new Clusters(), Clusters.class);
-        context.getStore(NAMESPACE).put(ClusterLease.class, ClusterLease.begin(clusters, nodes));
+        lease(
+                context,
+                annotation(context)
+                        .orElseThrow(() ->
+                                new RaftlogClusterException("no @RaftlogCluster on " + context.getDisplayName())));
     }
 
     @Override
     public void afterEach(ExtensionContext context) {
-        // There is no lease if the cluster could not be started.
-        Optional.ofNullable(context.getStore(NAMESPACE).remove(ClusterLease.class, ClusterLease.class))
-                .ifPresent(ClusterLease::end);
+        release(context);
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+        release(context);
     }
 
     @Override
@@ -45,10 +75,11 @@ final class RaftlogClusterExtension implements BeforeEachCallback, AfterEachCall
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         Class<?> type = parameter.getParameter().getType();
-        ClusterLease lease = context.getStore(NAMESPACE).get(ClusterLease.class, ClusterLease.class);
+        ClusterLease lease = context.getStore(NAMESPACE).get(context.getUniqueId(), ClusterLease.class);
         if (lease == null) {
             throw new ParameterResolutionException("an injected " + type.getSimpleName()
-                    + " belongs to one test: take it in the test method, or in a @BeforeEach or @AfterEach method");
+                    + " belongs to one test: take it in the test method, or in a @BeforeEach or @AfterEach method;"
+                    + " or keep the cluster's state between tests with @RaftlogCluster(reset = false)");
         }
         if (type == ClusterControl.class) {
             return lease.control();
@@ -56,11 +87,32 @@ final class RaftlogClusterExtension implements BeforeEachCallback, AfterEachCall
         return type == Admin.class ? lease.client().admin() : lease.client();
     }
 
-    private static RaftlogCluster annotation(ExtensionContext context) {
+    /** Gives the test or class a lease, unless it has one. The key is its id, because stores inherit their values. */
+    private static void lease(ExtensionContext context, RaftlogCluster cluster) {
+        ExtensionContext.Store store = context.getStore(NAMESPACE);
+        if (store.get(context.getUniqueId()) == null) {
+            Clusters clusters = cluster.reset() ? resetting(context) : PERSISTENT;
+            store.put(context.getUniqueId(), ClusterLease.begin(clusters, cluster.nodes()));
+        }
+    }
+
+    private static void release(ExtensionContext context) {
+        // There is no lease if the cluster could not be started.
+        Optional.ofNullable(context.getStore(NAMESPACE).remove(context.getUniqueId(), ClusterLease.class))
+                .ifPresent(ClusterLease::end);
+    }
+
+    /** The clusters are kept in the root context's store, so that JUnit closes them after the last test. */
+    private static Clusters resetting(ExtensionContext context) {
+        return context.getRoot()
+                .getStore(NAMESPACE)
+                .getOrComputeIfAbsent(Clusters.class, key -> Clusters.resetting(), Clusters.class);
+    }
+
+    private static Optional<RaftlogCluster> annotation(ExtensionContext context) {
         return context.getElement()
-                .flatMap(method -> AnnotationSupport.findAnnotation(method, RaftlogCluster.class))
+                .flatMap(element -> AnnotationSupport.findAnnotation(element, RaftlogCluster.class))
                 .or(() -> AnnotationSupport.findAnnotation(
-                        context.getRequiredTestClass(), RaftlogCluster.class, context.getEnclosingTestClasses()))
-                .orElseThrow(() -> new RaftlogClusterException("no @RaftlogCluster on " + context.getDisplayName()));
+                        context.getRequiredTestClass(), RaftlogCluster.class, context.getEnclosingTestClasses()));
     }
 }

@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * Destroys a cluster when this JVM exits, even if the JVM is killed. A watchdog shell reads from a pipe, and runs the
- * cleanup when the JVM's end of the pipe closes. After a normal exit there is nothing left to clean up.
+ * cleanup when the JVM's end of the pipe closes. A cluster that was closed before needs no cleanup.
  */
 final class ClusterCleanup implements AutoCloseable {
     /**
