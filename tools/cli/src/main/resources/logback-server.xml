@@ -1,8 +1,6 @@
 <!-- Logging of a node: everything goes to files that roll by size, 100 MB in total at most. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
-  <variable name="encoder.text" value="ch.qos.logback.classic.encoder.PatternLayoutEncoder"/>
-  <variable name="encoder.json" value="ch.qos.logback.classic.encoder.JsonEncoder"/>
   <appender name="file" class="ch.qos.logback.core.rolling.RollingFileAppender">
     <file>${raftlog.log.dir:-logs}/node.log</file>
     <rollingPolicy class="ch.qos.logback.core.rolling.FixedWindowRollingPolicy">
@@ -13,24 +11,15 @@
     <triggeringPolicy class="ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy">
       <maxFileSize>10MB</maxFileSize>
     </triggeringPolicy>
-    <encoder class="${encoder.${raftlog.log.format:-text}}">
-      <!-- The pattern applies only to the text format. Messages contain ids that clients choose, so the pattern keeps
-           an id from forging a log line or controlling a terminal. -->
-      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'",UTC} %-5level [%thread] %logger{30}: %replace(%replace(%msg){'\n','$0    '}%n%ex){'[\p{Cc}\u202a-\u202e\u2066-\u2069&amp;&amp;[^\n\t]]|\n(?=\d+-\d+-\d+T)','?'}%nopex</pattern>
-      <!-- The following settings apply only to the JSON format. -->
-      <withFormattedMessage>true</withFormattedMessage>
-      <withMessage>false</withMessage>
-      <withArguments>false</withArguments>
-      <withContext>false</withContext>
-      <withSequenceNumber>false</withSequenceNumber>
-      <withNanoseconds>false</withNanoseconds>
+    <encoder class="io.raftlog.broker.runtime.NodeLogEncoder">
+      <format>${raftlog.log.format:-text}</format>
     </encoder>
   </appender>
   <!-- Notices for operators also go to standard error. -->
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
-    <encoder>
-      <pattern>%d{"yyyy-MM-dd'T'HH:mm:ss'Z'",UTC} %msg%n</pattern>
+    <encoder class="io.raftlog.broker.runtime.NodeLogEncoder">
+      <prefix>%d{"yyyy-MM-dd'T'HH:mm:ss'Z'",UTC}</prefix>
     </encoder>
   </appender>
   <logger name="io.raftlog.broker.NoticeLog">

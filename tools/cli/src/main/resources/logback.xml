@@ -4,7 +4,8 @@
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
-      <pattern>%level %logger{0}: %msg%n%ex{short}</pattern>
+      <!-- Messages quote ids that other clients choose, so the pattern keeps an id from controlling the terminal. -->
+      <pattern>%level %logger{0}: %replace(%msg%n%ex{short}){'[\p{Cc}\u202a-\u202e\u2066-\u2069&amp;&amp;[^\n\t]]','?'}%nopex</pattern>
     </encoder>
   </appender>
   <!-- Libraries log only errors, because commands report failures themselves. -->

@@ -199,7 +199,7 @@ record Serving(
                 routing,
                 inFlight,
                 storage.space()::refusal,
-                new BatchValidation(threads.codecs(), requestBytes / 2),
+                new BatchValidation(threads.codecs(), threads.bulk(), requestBytes / 2),
                 new PendingAppends(
                         routing, shared.leaders(), inFlight, LEADER_WAIT_TIMEOUT, threads.timer(), threads.requests()),
                 shared.transactionGate()::number,
@@ -214,7 +214,7 @@ record Serving(
                 threads.requests(),
                 RandomGenerator.getDefault(),
                 node.meter());
-        var listOffsets = new ListOffsetsHandler(routing, READ_INDEX_TIMEOUT, threads.requests());
+        var listOffsets = new ListOffsetsHandler(routing, READ_INDEX_TIMEOUT, threads.bulk(), System::nanoTime);
         var describer = new MetadataHandler(
                 config.clusterId(),
                 config.nodeId(),
@@ -294,7 +294,7 @@ record Serving(
                         threads.requests()),
                 new TransactionalProduce(shared.transactionGate(), node.images(), shared.metadata()),
                 new KafkaGroups(shared.coordinator(), node.images()),
-                threads.requests());
+                threads.bulk());
         KafkaListener listener =
                 node.resources().add(Listeners.kafka(settings.listen(), node.clock(), node.budgets(), backend));
         address.complete(settings.advertised().orElse(listener.address()));
@@ -310,7 +310,10 @@ record Serving(
             NodeContext node, Storage storage, Consensus consensus, HostedGroups coordinator) {
         // Use cluster time, so that one node's clock jump cannot expire all transactions.
         InstantSource clock = node.clock();
-        TransactionCommands commands = new TransactionCommands(consensus.metadata());
+        TransactionCommands commands = new TransactionCommands(
+                consensus.metadata(),
+                () -> node.images().transactions().partitionBytes()
+                        > node.config().transactions().maxIdBytes());
         TransactionMarkers markers =
                 new TransactionMarkers(node.images(), storage.replicas(), coordinator::endTransaction, commands, clock);
         PeriodicTask marking = node.resources().add(new PeriodicTask("transactions", markers::pass));

@@ -3,12 +3,14 @@ package io.raftlog.broker;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNotes;
+import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.DiskSpaceGuard;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.NativeCodecs;
 import io.raftlog.broker.storage.OpenReplicas;
+import io.raftlog.broker.storage.ProducerCapacity;
 import io.raftlog.broker.storage.SeedReceiver;
 import io.raftlog.broker.storage.SeedSender;
 import io.raftlog.common.DaemonThreads;
@@ -45,16 +47,18 @@ record Storage(
         ExecutorService downloads =
                 Executors.newFixedThreadPool(MAX_SEED_DOWNLOADS, DaemonThreads.numbered("raftlog-seeds"));
         node.resources().add(downloads::shutdown);
+        var producers = new ProducerCapacity(
+                config.limits().producersPerPartition(), Runtime.getRuntime().maxMemory());
         OpenReplicas replicas = new OpenReplicas(
                 directory,
-                new PartitionReplica.Settings(
-                        config.storage().segmentBytes(),
-                        INDEX_INTERVAL_BYTES,
-                        config.limits().producersPerPartition()),
+                new PartitionReplica.Settings(config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, producers::limit),
                 node.threads().commits(),
                 new PartitionReplica.Seeds(
                         new SeedReceiver(node.peerPort(), SeedSender.PARTITIONS), space::spare, downloads),
                 node.meter());
+        node.resources()
+                .add(new PeriodicTask("producers", () -> producers.update(replicas)))
+                .wake();
         return new Storage(directory, halts, halting.apply(halts.notes()), space, replicas);
     }
 }

@@ -9,6 +9,9 @@ import java.util.List;
 public final class DidYouMean {
     private static final int MAX_SUGGESTIONS = 3;
 
+    /** Bounds the character comparisons of one search, which also runs on the apply thread of the metadata group. */
+    private static final int MAX_STEPS = 250_000;
+
     private DidYouMean() {}
 
     /**
@@ -24,6 +27,7 @@ public final class DidYouMean {
         record Candidate(String name, int distance) {}
         return known.stream()
                 .filter(name -> Math.abs(name.length() - typed.length()) <= maxDistance)
+                .limit(MAX_STEPS / (1 + typed.length() * typed.length()))
                 .map(name -> new Candidate(name, distance(typed, name)))
                 .filter(candidate -> candidate.distance() <= maxDistance)
                 .sorted(Comparator.comparingInt(Candidate::distance).thenComparing(Candidate::name))

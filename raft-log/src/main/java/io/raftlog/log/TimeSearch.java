@@ -2,8 +2,7 @@ package io.raftlog.log;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.record.CorruptBatchException;
-import io.raftlog.record.Record;
-import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordScanner;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -32,8 +31,8 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
     }
 
     private Optional<FoundOffset> in(BatchCursor cursor, Segment segment) throws IOException {
-        try {
-            for (Record record : cursor.batch().records(RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
+        try (RecordScanner record = RecordScanner.withoutKeys(cursor.batch())) {
+            while (record.next()) {
                 if (record.offset() >= fromOffset && record.timestamp() >= timestampMs) {
                     return Optional.of(new FoundOffset(record.offset(), record.timestamp()));
                 }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +40,11 @@ final class PartitionLeader {
      * @param maxProducers the maximum number of producers to keep state for; batches of additional producers are
      *     refused
      */
-    record Limits(int maxEntryBytes, int maxEntries, int maxProducers) {}
+    record Limits(int maxEntryBytes, int maxEntries, IntSupplier maxProducers) {
+        Limits(int maxEntryBytes, int maxEntries, int maxProducers) {
+            this(maxEntryBytes, maxEntries, () -> maxProducers);
+        }
+    }
 
     /** @param bytes the buffer as received; not a read-only view, which would be copied for every follower */
     private record PendingBatch(
@@ -197,18 +202,22 @@ final class PartitionLeader {
         Admission admission = speculative.decide(unknown.resumes(batch) ? batch.atSequenceZero() : batch);
         if (admission instanceof Admission.Refused refusal && refusal.refusal().code() == ErrorCode.UNKNOWN_PRODUCER) {
             unknown.refused(batch);
-        } else if (batch.idempotent()
-                && speculative.producerCount() >= limits.maxProducers()
-                && !speculative.hasProducer(batch.producerId())) {
+        } else if (batch.idempotent() && isFull() && !speculative.hasProducer(batch.producerId())) {
             // Refuse the new producer instead of evicting another: a retry of the evicted producer could be appended
             // twice.
-            return new Admission.Refused(new Refusal(
-                    ErrorCode.LIMIT_EXCEEDED,
-                    "the partition has state for " + limits.maxProducers()
-                            + " producers, the limit; idle ones expire after 15 minutes",
-                    "reuse producers instead of creating new ones, or raise partition.max.producers on every node"));
+            return new Admission.Refused(
+                    new Refusal(
+                            ErrorCode.LIMIT_EXCEEDED,
+                            "the partition has state for " + speculative.producerCount()
+                                    + " producers, the limit; idle ones expire after 15 minutes",
+                            "reuse producers instead of creating new ones, or raise partition.max.producers or the heap on every node"));
         }
         return admission;
+    }
+
+    /** Whether new producers are refused. */
+    synchronized boolean isFull() {
+        return speculative.producerCount() >= limits.maxProducers().getAsInt();
     }
 
     /** See {@link UnknownProducers#allowResumption}. */

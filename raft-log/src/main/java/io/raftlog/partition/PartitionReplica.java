@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +46,11 @@ public final class PartitionReplica implements LocalPartition {
      * @param maxProducers the maximum number of producers to keep state for; batches of additional producers are
      *     refused
      */
-    public record Settings(int segmentBytes, int indexIntervalBytes, int maxProducers) {}
+    public record Settings(int segmentBytes, int indexIntervalBytes, IntSupplier maxProducers) {
+        public Settings(int segmentBytes, int indexIntervalBytes, int maxProducers) {
+            this(segmentBytes, indexIntervalBytes, () -> maxProducers);
+        }
+    }
 
     /**
      * The dependencies for seeding, in which a replica that cannot catch up from the Raft log downloads the files of
@@ -458,5 +463,10 @@ public final class PartitionReplica implements LocalPartition {
      */
     public Optional<String> damage() {
         return machine.damage();
+    }
+
+    /** The number of producers that this replica has state for. */
+    public int producerCount() {
+        return machine.applied().producerCount();
     }
 }

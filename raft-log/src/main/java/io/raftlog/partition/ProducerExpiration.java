@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 final class ProducerExpiration {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiration.class);
     /**
-     * The idle time after which producers expire when a partition has more than {@link #MANY_PRODUCERS}. It is several
+     * The idle time after which producers expire when a partition has more than {@link #MANY_PRODUCERS}, or is full. It is several
      * times longer than a client keeps retrying. Most producers of such a partition are short-lived, like
      * {@code raftlog produce}.
      */
@@ -52,7 +52,12 @@ final class ProducerExpiration {
             return;
         }
         history.idleBelow(
-                        nowNanos, effectiveIdleTime(idleTime, machine.applied().producerCount()))
+                        nowNanos,
+                        effectiveIdleTime(
+                                idleTime,
+                                leader.isFull()
+                                        ? Integer.MAX_VALUE
+                                        : machine.applied().producerCount()))
                 .ifPresent(offset -> {
                     if (machine.applied().hasProducersIdleSince(offset)) {
                         expire(leader, new ForgetProducers(leader.term(), offset));

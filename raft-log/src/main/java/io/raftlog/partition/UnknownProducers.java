@@ -16,7 +16,7 @@ final class UnknownProducers {
      * The maximum number of tracked producers. Evicting the oldest is safe, and only costs that producer one more
      * retry.
      */
-    private static final int MAX_PRODUCERS = 16_384;
+    private static final int MAX_PRODUCERS = 1_024;
 
     private record Earliest(short epoch, int sequence, boolean allowed) {}
 

@@ -53,4 +53,18 @@ public final class Futures {
         }
         return root;
     }
+
+    /** Like {@code source.thenApply(mapper)}, but cancelling the result also cancels the source. */
+    public static <T, R> CompletableFuture<R> mapCancellable(
+            CompletableFuture<T> source, Function<? super T, ? extends R> mapper) {
+        CompletableFuture<R> mapped = source.thenApply(mapper);
+        if (!mapped.isDone()) {
+            mapped.whenComplete((result, failure) -> {
+                if (mapped.isCancelled()) {
+                    source.cancel(false);
+                }
+            });
+        }
+        return mapped;
+    }
 }

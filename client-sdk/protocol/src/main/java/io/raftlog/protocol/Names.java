@@ -76,6 +76,19 @@ public final class Names {
                         found -> Matcher.quoteReplacement(escaped(found.group().charAt(0))));
     }
 
+    /** Escapes the control characters that JSON allows in a string, but on which a terminal may act. */
+    public static String escapedJson(String json) {
+        for (int i = 0; i < json.length(); i++) {
+            if (json.charAt(i) > '~') {
+                return CONTROL.matcher(json).replaceAll(found -> {
+                    char control = found.group().charAt(0);
+                    return control > '~' ? "\\\\u%04x".formatted((int) control) : found.group();
+                });
+            }
+        }
+        return json;
+    }
+
     private static String escaped(char control) {
         return switch (control) {
             case '\n' -> "\\n";

@@ -69,7 +69,9 @@ final class BoundedOutput extends OutputStream {
      * limit.
      */
     void discard(int bytes) {
-        System.arraycopy(array, bytes, array, 0, size - bytes);
+        if (bytes > 0) {
+            System.arraycopy(array, bytes, array, 0, size - bytes);
+        }
         size -= bytes;
         discarded += bytes;
     }

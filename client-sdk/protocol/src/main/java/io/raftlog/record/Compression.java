@@ -82,9 +82,9 @@ abstract class Compression {
         compress(CodecAndLevel.of(codec).level(), source, begin, end, target);
     }
 
-    /** Like {@link #compress}, at the codec's highest level. */
-    void compressBest(byte[] source, int begin, int end, BoundedOutput target) {
-        compress(source, begin, end, target);
+    /** Like {@link #encoder}, at the codec's highest level. */
+    OutputStream bestEncoder(int expectedBytes, BoundedOutput target) throws IOException {
+        return encoder(CodecAndLevel.of(codec).level(), expectedBytes, target);
     }
 
     final void compress(int level, byte[] source, int begin, int end, BoundedOutput target) {

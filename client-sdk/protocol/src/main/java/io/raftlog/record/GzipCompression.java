@@ -2,6 +2,7 @@ package io.raftlog.record;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
@@ -16,8 +17,8 @@ final class GzipCompression extends Compression {
     }
 
     @Override
-    void compressBest(byte[] source, int begin, int end, BoundedOutput target) {
-        compress(Deflater.BEST_COMPRESSION, source, begin, end, target);
+    OutputStream bestEncoder(int expectedBytes, BoundedOutput target) throws IOException {
+        return encoder(Deflater.BEST_COMPRESSION, expectedBytes, target);
     }
 
     @Override
@@ -32,9 +33,33 @@ final class GzipCompression extends Compression {
     @Override
     Decoder decoder(byte[] source, int begin, int end) {
         try {
-            return decoderOf(new GZIPInputStream(new ByteArrayInputStream(source, begin, end - begin), BUFFER_BYTES));
+            return decoderOf(new GzipInput(new ByteArrayInputStream(source, begin, end - begin)));
         } catch (IOException e) {
             throw unreadable(e);
+        }
+    }
+
+    /** The JDK's stream calls itself for each empty gzip member, so a long run of them would overflow the stack. */
+    private static final class GzipInput extends GZIPInputStream {
+        private static final int MAX_DEPTH = 100;
+
+        private int depth;
+
+        GzipInput(InputStream in) throws IOException {
+            super(in, BUFFER_BYTES);
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            if (depth == MAX_DEPTH) {
+                throw new IOException("too many consecutive empty members");
+            }
+            depth++;
+            try {
+                return super.read(target, offset, length);
+            } finally {
+                depth--;
+            }
         }
     }
 }

@@ -1,8 +1,13 @@
 package io.raftlog.record;
 
 import static io.raftlog.record.CompressionCodec.GZIP;
+import static io.raftlog.record.CompressionCodec.NONE;
 import static io.raftlog.record.CompressionCodec.ZSTD;
 
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.EnumSet;
@@ -17,12 +22,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A batch that its producer compressed well may outgrow {@link RecordBatch#MAX_BYTES} at the codec's default level.
  * Such a batch is recompressed at the highest level, with another codec if necessary.
+ *
+ * <p>The records are streamed twice, to select and to copy them, so only the rewritten batch is held in memory.
  */
 public final class RecordBatchFilter {
     /** Decides which records to keep. */
     @FunctionalInterface
     public interface Rule {
-        /** @param hasValue false for a tombstone */
+        /**
+         * @param key see {@link RecordScanner#key}
+         * @param hasValue false for a tombstone
+         */
         boolean keeps(long offset, @Nullable ByteBuffer key, boolean hasValue);
     }
 
@@ -47,15 +57,20 @@ public final class RecordBatchFilter {
     private static final long NO_HORIZON = -1;
 
     private final RecordBatch batch;
-    private final ByteBuffer records;
+    private final long newHorizonMs;
+    private final int maxDecompressedBytes;
     private final BitSet kept = new BitSet();
     private boolean tombstonesKept;
-    private int encodedBytes;
     private long maxTimestamp = RecordBatch.NO_TIMESTAMP;
+    /** The uncompressed size of the retained records. */
+    private long keptBytes;
+    /** Like {@link #keptBytes}, with timestamp deltas from the new horizon. */
+    private long keptBytesWithHorizon;
 
-    private RecordBatchFilter(RecordBatch batch, ByteBuffer records) {
+    private RecordBatchFilter(RecordBatch batch, long newHorizonMs, int maxDecompressedBytes) {
         this.batch = batch;
-        this.records = records;
+        this.newHorizonMs = newHorizonMs;
+        this.maxDecompressedBytes = maxDecompressedBytes;
     }
 
     /**
@@ -70,27 +85,37 @@ public final class RecordBatchFilter {
         if (batch.count() == 0) {
             return Filtered.unchanged(batch);
         }
-        RecordBatchFilter filter = new RecordBatchFilter(batch, batch.uncompressedRecords(maxDecompressedBytes));
+        RecordBatchFilter filter = new RecordBatchFilter(batch, newHorizonMs, maxDecompressedBytes);
         filter.select(rule);
-        return filter.result(newHorizonMs);
+        return filter.result();
     }
 
     private void select(Rule rule) {
-        RecordCursor cursor = new RecordCursor(batch, records);
-        for (int i = 0; cursor.hasNext(); i++) {
-            cursor.advance();
-            boolean hasKey = cursor.keyLength() >= 0;
-            ByteBuffer key = hasKey ? records.slice(cursor.keyPosition(), cursor.keyLength()) : null;
-            boolean hasValue = cursor.valueLength() >= 0;
-            if (rule.keeps(batch.baseOffset() + cursor.offsetDelta(), key, hasValue)) {
-                kept.set(i);
-                tombstonesKept |= (hasKey && !hasValue) || batch.isControl();
-                maxTimestamp = Math.max(maxTimestamp, batch.baseTimestamp() + cursor.timestampDelta());
+        try (RecordScanner records = new RecordScanner(batch, true, maxDecompressedBytes)) {
+            for (int i = 0; records.next(); i++) {
+                ByteBuffer key = records.key();
+                if (rule.keeps(records.offset(), key, records.hasValue())) {
+                    kept.set(i);
+                    tombstonesKept |= (key != null && !records.hasValue()) || batch.isControl();
+                    long timestamp = batch.baseTimestamp() + records.timestampDelta();
+                    maxTimestamp = Math.max(maxTimestamp, timestamp);
+                    keptBytes += encodedBytes(records, records.timestampDelta());
+                    keptBytesWithHorizon += encodedBytes(records, timestamp - newHorizonMs);
+                }
             }
         }
     }
 
-    private Filtered result(long newHorizonMs) {
+    private long encodedBytes(RecordScanner record, long timestampDelta) {
+        long length = recordLength(timestampDelta, record.offset() - batch.baseOffset(), record.restBytes());
+        return Varints.sizeOf(length) + length;
+    }
+
+    private static long recordLength(long timestampDelta, long offsetDelta, long restBytes) {
+        return 1 + Varints.sizeOf(timestampDelta) + Varints.sizeOf(offsetDelta) + restBytes;
+    }
+
+    private Filtered result() {
         int count = kept.cardinality();
         boolean hadHorizon = batch.deleteHorizonMs().isPresent();
         boolean getsHorizon = tombstonesKept && !hadHorizon;
@@ -101,98 +126,100 @@ public final class RecordBatchFilter {
         if (count == batch.count() && !getsHorizon) {
             return new Filtered(count, false, Optional.empty(), tombstonesKept, horizon);
         }
-        RecordBatch rewritten = RecordBatch.of(encode(count, getsHorizon, newHorizonMs));
-        if (getsHorizon
-                && (rewritten.sizeInBytes() > RecordBatch.MAX_BYTES
-                        || encodedBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
+        Optional<RecordBatch> rewritten = encode(getsHorizon);
+        if (rewritten.isEmpty() && getsHorizon) {
             // Setting a horizon lengthened the timestamp deltas and made the batch too large for backups and readers.
             // So the batch is filtered again, and keeps its tombstones without a horizon.
             tombstonesKept = false;
-            return result(newHorizonMs);
+            return result();
         }
-        if (rewritten.sizeInBytes() > RecordBatch.MAX_BYTES) {
-            throw new IllegalStateException(batch + " cannot be compacted: its remaining records take "
-                    + rewritten.sizeInBytes() + " bytes, and a batch has at most " + RecordBatch.MAX_BYTES
-                    + "; trim the partition before offset " + batch.nextOffset());
+        if (rewritten.isEmpty()) {
+            throw new IllegalStateException(batch + " cannot be compacted: its remaining records take more than "
+                    + RecordBatch.MAX_BYTES + " bytes, the limit of a batch; trim the partition before offset "
+                    + batch.nextOffset());
         }
-        return new Filtered(count, true, Optional.of(rewritten), tombstonesKept, horizon);
+        return new Filtered(count, true, rewritten, tombstonesKept, horizon);
     }
 
-    private ByteBuffer encode(int count, boolean getsHorizon, long newHorizonMs) {
-        long baseTimestamp = getsHorizon ? newHorizonMs : batch.baseTimestamp();
-        byte[] bytes = new byte[BatchLayout.RECORDS + maxEncodedBytes(count)];
-        int size = copyKept(bytes, baseTimestamp);
-        encodedBytes = size - BatchLayout.RECORDS;
+    /** Encodes the retained records; empty if they fit into no batch. */
+    private Optional<RecordBatch> encode(boolean getsHorizon) {
+        long plainBytes = getsHorizon ? keptBytesWithHorizon : keptBytes;
+        if (plainBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES) {
+            return Optional.empty();
+        }
+        long plainSize = BatchLayout.RECORDS + plainBytes;
         CompressionCodec codec = batch.compression();
-        if (codec != CompressionCodec.NONE) {
-            BoundedOutput out = afterHeader(size);
-            Compression.of(codec).compress(bytes, BatchLayout.RECORDS, size, out);
-            // If the batch is too large, gzip is tried before zstd, because not every reader supports zstd.
-            for (CompressionCodec stronger : EnumSet.of(codec == ZSTD ? ZSTD : GZIP, ZSTD)) {
-                if (Math.min(out.size(), size) > RecordBatch.MAX_BYTES) {
-                    codec = stronger;
-                    out = afterHeader(size);
-                    Compression.of(codec).compressBest(bytes, BatchLayout.RECORDS, size, out);
-                }
-            }
-            if (out.size() < size) {
-                bytes = out.array();
-                size = out.size();
-            } else {
-                codec = CompressionCodec.NONE;
+        Optional<RecordBatch> encoded = codec == NONE
+                ? Optional.empty()
+                : encode(codec, false, getsHorizon).filter(compressed -> compressed.sizeInBytes() < plainSize);
+        if (encoded.isEmpty() && plainSize <= RecordBatch.MAX_BYTES) {
+            return encode(NONE, false, getsHorizon);
+        }
+        // If the batch is too large, gzip is tried before zstd, because not every reader supports zstd.
+        for (CompressionCodec stronger : EnumSet.of(codec == ZSTD ? ZSTD : GZIP, ZSTD)) {
+            if (encoded.isEmpty() && codec != NONE) {
+                encoded = encode(stronger, true, getsHorizon);
             }
         }
-        int attributes = (batch.attributes() & ~BatchLayout.CODEC_BITS) | codec.id();
-        if (getsHorizon) {
-            attributes |= BatchLayout.DELETE_HORIZON_BIT;
-        }
-        return stamp(ByteBuffer.wrap(bytes, 0, size).slice(), count, (short) attributes, baseTimestamp);
-    }
-
-    private static BoundedOutput afterHeader(int uncompressedBytes) {
-        BoundedOutput out = new BoundedOutput(uncompressedBytes / 2, Integer.MAX_VALUE);
-        out.reserve(BatchLayout.RECORDS);
-        out.advance(BatchLayout.RECORDS);
-        return out;
+        return encoded;
     }
 
     /**
-     * An upper bound for the rewritten records. A new base timestamp can lengthen each record's timestamp delta and
-     * length field.
+     * Encodes the retained records with one codec; empty if the batch is too large.
+     *
+     * @param best whether to use the codec's highest level instead of its default
      */
-    private int maxEncodedBytes(int count) {
-        return Math.addExact(records.limit(), Math.multiplyExact(count, 2 * Varints.sizeOf(Long.MAX_VALUE)));
+    private Optional<RecordBatch> encode(CompressionCodec codec, boolean best, boolean getsHorizon) {
+        long baseTimestamp = getsHorizon ? newHorizonMs : batch.baseTimestamp();
+        int plainBytes = (int) (getsHorizon ? keptBytesWithHorizon : keptBytes);
+        BoundedOutput out = new BoundedOutput(
+                codec == NONE ? BatchLayout.RECORDS + plainBytes : batch.sizeInBytes(),
+                RecordBatch.MAX_BYTES + Compression.MAX_RESERVE_BYTES);
+        out.reserve(BatchLayout.RECORDS);
+        out.advance(BatchLayout.RECORDS);
+        try (OutputStream encoder = codec == NONE ? out : encoder(codec, best, plainBytes, out)) {
+            copyKept(encoder, batch.baseTimestamp() - baseTimestamp);
+        } catch (BoundedOutput.LimitExceededException e) {
+            return Optional.empty();
+        } catch (IOException e) {
+            throw new UncheckedIOException("compressing in memory", e);
+        }
+        int attributes = (batch.attributes() & ~BatchLayout.CODEC_BITS)
+                | codec.id()
+                | (getsHorizon ? BatchLayout.DELETE_HORIZON_BIT : 0);
+        return out.size() > RecordBatch.MAX_BYTES
+                ? Optional.empty()
+                : Optional.of(
+                        RecordBatch.of(stamp(out.toBuffer(), kept.cardinality(), (short) attributes, baseTimestamp)));
     }
 
-    private int copyKept(byte[] target, long baseTimestamp) {
-        RecordCursor cursor = new RecordCursor(batch, records);
-        long shift = batch.baseTimestamp() - baseTimestamp;
-        int at = BatchLayout.RECORDS;
-        for (int i = 0; cursor.hasNext(); i++) {
-            int begin = cursor.endPosition();
-            cursor.advance();
-            if (!kept.get(i)) {
-                continue;
-            }
-            if (shift == 0) {
-                int length = cursor.endPosition() - begin;
-                records.get(begin, target, at, length);
-                at += length;
-            } else {
-                at = copyShifted(cursor, target, at, shift);
+    private static OutputStream encoder(CompressionCodec codec, boolean best, int plainBytes, BoundedOutput out)
+            throws IOException {
+        Compression compression = Compression.of(codec);
+        return new BufferedOutputStream(
+                best
+                        ? compression.bestEncoder(plainBytes, out)
+                        : compression.encoder(CodecAndLevel.of(codec).level(), plainBytes, out));
+    }
+
+    /** @param shift is added to each timestamp delta */
+    private void copyKept(OutputStream out, long shift) throws IOException {
+        byte[] scratch = new byte[4096];
+        try (RecordStream records = new RecordStream(batch, maxDecompressedBytes)) {
+            for (int i = 0; i < kept.length(); i++) {
+                records.begin();
+                if (kept.get(i)) {
+                    long delta = records.timestampDelta() + shift;
+                    int at = Varints.write(scratch, 0, recordLength(delta, records.offsetDelta(), records.rest()));
+                    scratch[at++] = records.attributes();
+                    at = Varints.write(scratch, at, delta);
+                    out.write(scratch, 0, Varints.write(scratch, at, records.offsetDelta()));
+                    records.copyRest(out, scratch);
+                } else {
+                    records.skipRest();
+                }
             }
         }
-        return at;
-    }
-
-    private int copyShifted(RecordCursor cursor, byte[] target, int position, long shift) {
-        long delta = cursor.timestampDelta() + shift;
-        int rest = cursor.endPosition() - cursor.afterTimestampPosition();
-        int at = Varints.write(target, position, 1 + Varints.sizeOf(delta) + rest);
-        target[at++] = cursor.attributes();
-        at = Varints.write(target, at, delta);
-        records.get(cursor.afterTimestampPosition(), target, at, rest);
-        return at + rest;
     }
 
     private ByteBuffer stamp(ByteBuffer target, int count, short attributes, long baseTimestamp) {

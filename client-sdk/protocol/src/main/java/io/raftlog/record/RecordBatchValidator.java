@@ -26,6 +26,14 @@ public final class RecordBatchValidator {
      */
     public static final int MAX_RECORD_ERRORS = 10_000;
 
+    /**
+     * The number of record errors that any batch may cause. Each further error needs {@link #BYTES_PER_RECORD_ERROR}
+     * bytes of the batch as sent, so that a refusal takes about as much memory as its batch.
+     */
+    private static final int MIN_RECORD_ERRORS = 16;
+
+    private static final int BYTES_PER_RECORD_ERROR = 64;
+
     /** The smallest valid value of the length field in any message format version. */
     private static final int MIN_LENGTH = 14;
 
@@ -44,6 +52,8 @@ public final class RecordBatchValidator {
 
     private final RecordBatch batch;
     private final BatchRules rules;
+    private final int maxUncompressedBytes;
+    private final int maxErrors;
     private final List<RecordError> errors = new ArrayList<>();
     private @Nullable Refusal invalidTimestamp;
     private long maxTimestamp = RecordBatch.NO_TIMESTAMP;
@@ -51,13 +61,20 @@ public final class RecordBatchValidator {
     /** The first record whose offset is not above the previous record's offset, or lies outside the batch's range. */
     private @Nullable RecordError misnumbered;
 
-    private RecordBatchValidator(RecordBatch batch, BatchRules rules) {
+    private RecordBatchValidator(RecordBatch batch, BatchRules rules, int maxUncompressedBytes) {
+        this.maxUncompressedBytes = maxUncompressedBytes;
+        this.maxErrors = Math.min(MAX_RECORD_ERRORS, MIN_RECORD_ERRORS + batch.sizeInBytes() / BYTES_PER_RECORD_ERROR);
         this.batch = batch;
         this.rules = rules;
     }
 
     /** Checks the bytes between position and limit as one batch of a producer. The leader epoch is ignored. */
     public static Result validate(ByteBuffer oneBatch, BatchRules rules) {
+        return validate(oneBatch, rules, RecordBatch.MAX_UNCOMPRESSED_BYTES);
+    }
+
+    /** @param maxUncompressedBytes decompression stops beyond this size, with {@code RECORD_TOO_LARGE} */
+    public static Result validate(ByteBuffer oneBatch, BatchRules rules, int maxUncompressedBytes) {
         ByteBuffer bytes = oneBatch.slice();
         Refusal refusal = framing(bytes);
         if (refusal == null && bytes.getLong(BatchLayout.BASE_OFFSET) != 0) {
@@ -68,7 +85,7 @@ public final class RecordBatchValidator {
         }
         return refusal != null
                 ? new Invalid(refusal)
-                : new RecordBatchValidator(RecordBatch.of(bytes), rules).run(false);
+                : new RecordBatchValidator(RecordBatch.of(bytes), rules, maxUncompressedBytes).run(false);
     }
 
     /**
@@ -76,6 +93,11 @@ public final class RecordBatchValidator {
      * timestamps, and compaction may have removed some or all of its records.
      */
     public static Result validateCopy(ByteBuffer oneBatch) {
+        return validateCopy(oneBatch, RecordBatch.MAX_UNCOMPRESSED_BYTES);
+    }
+
+    /** @param maxUncompressedBytes decompression stops beyond this size, with {@code RECORD_TOO_LARGE} */
+    public static Result validateCopy(ByteBuffer oneBatch, int maxUncompressedBytes) {
         ByteBuffer bytes = oneBatch.slice();
         Refusal refusal = framing(bytes);
         if (refusal == null) {
@@ -83,7 +105,9 @@ public final class RecordBatchValidator {
         }
         return refusal != null
                 ? new Invalid(refusal)
-                : new RecordBatchValidator(RecordBatch.of(bytes), BatchRules.upTo(RecordBatch.MAX_BYTES)).run(true);
+                : new RecordBatchValidator(
+                                RecordBatch.of(bytes), BatchRules.upTo(RecordBatch.MAX_BYTES), maxUncompressedBytes)
+                        .run(true);
     }
 
     /**
@@ -213,7 +237,7 @@ public final class RecordBatchValidator {
                 && batch.hasLogAppendTime()
                 && (rules.logAppendTime() || batch.maxTimestamp() == RecordBatch.NO_TIMESTAMP);
         int index = 0;
-        try (RecordStream records = new RecordStream(batch)) {
+        try (RecordStream records = new RecordStream(batch, maxUncompressedBytes)) {
             for (int previous = -1; index < count; index++) {
                 records.begin();
                 if (records.recordBytes() > maxRecordBytes) {
@@ -243,11 +267,11 @@ public final class RecordBatchValidator {
 
     private void checkRecord(int index, boolean hasKey, long timestamp, boolean claimsAppendTime) {
         maxTimestamp = Math.max(maxTimestamp, timestamp);
-        if (errors.size() == MAX_RECORD_ERRORS) {
+        if (errors.size() == maxErrors && invalidTimestamp != null) {
             return;
         }
         if (rules.keyRequired() && !hasKey) {
-            errors.add(new RecordError(index, "it has no key, but the topic is compacted"));
+            addError(index, "it has no key, but the topic is compacted");
             return;
         }
         Refusal refusal = null;
@@ -257,8 +281,14 @@ public final class RecordBatchValidator {
             refusal = rules.timestampCheck().apply(timestamp).orElse(null);
         }
         if (refusal != null) {
-            errors.add(new RecordError(index, refusal.message()));
+            addError(index, errors.size() < MIN_RECORD_ERRORS ? refusal.message() : "its timestamp is not allowed");
             invalidTimestamp = invalidTimestamp == null ? refusal : invalidTimestamp;
+        }
+    }
+
+    private void addError(int index, String message) {
+        if (errors.size() < maxErrors) {
+            errors.add(new RecordError(index, message));
         }
     }
 
@@ -344,7 +374,7 @@ public final class RecordBatchValidator {
     private long copyRecords(OutputStream out) throws IOException {
         byte[] scratch = new byte[4096];
         long written = 0;
-        try (RecordStream records = new RecordStream(batch)) {
+        try (RecordStream records = new RecordStream(batch, maxUncompressedBytes)) {
             for (int index = 0; index < batch.count(); index++) {
                 records.begin();
                 long length = 1 + Varints.sizeOf(records.timestampDelta()) + Varints.sizeOf(index) + records.rest();

@@ -16,9 +16,8 @@ final class RecordCursor {
     private int position;
     private int passed;
 
-    private byte attributes;
     private long timestampDelta;
-    private int afterTimestampPosition;
+
     private int offsetDelta = -1;
     private int keyPosition;
     private int keyLength;
@@ -63,9 +62,9 @@ final class RecordCursor {
     private void read() {
         int end = endOfRecord();
         FieldReader reader = new FieldReader(bytes, position, end);
-        attributes = reader.int8();
+        reader.int8(); // Record attributes are unused.
         timestampDelta = reader.varlong();
-        afterTimestampPosition = reader.position();
+
         int delta = reader.varint();
         if (delta <= offsetDelta || delta > lastOffsetDelta) {
             throw new CorruptBatchException(
@@ -111,20 +110,6 @@ final class RecordCursor {
             reader.skip(length);
             reader.skip(reader.varint());
         }
-    }
-
-    /** The end of the current record, exclusive; 0 before the first. */
-    int endPosition() {
-        return position;
-    }
-
-    byte attributes() {
-        return attributes;
-    }
-
-    /** The position after the timestamp delta. */
-    int afterTimestampPosition() {
-        return afterTimestampPosition;
     }
 
     long timestampDelta() {

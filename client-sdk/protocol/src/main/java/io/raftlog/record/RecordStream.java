@@ -25,16 +25,20 @@ final class RecordStream implements AutoCloseable {
 
     private int recordBytes;
     private long recordEnd;
+    private byte attributes;
     private long timestampDelta;
     private int offsetDelta;
 
-    /** @throws CodecUnavailableException if the codec's native library cannot be loaded */
-    RecordStream(RecordBatch batch) {
+    /**
+     * @param maxBytes the limit on the decompressed size, inclusive
+     * @throws CodecUnavailableException if the codec's native library cannot be loaded
+     */
+    RecordStream(RecordBatch batch, int maxBytes) {
         ByteBuffer stored = batch.storedRecords();
         more = batch.compression() != CompressionCodec.NONE && stored.hasRemaining();
         decoder = more ? Compression.of(batch.compression()).decoder(stored) : null;
         window = more
-                ? new BoundedOutput(Math.min(WINDOW_BYTES, 8 * stored.limit()), RecordBatch.MAX_UNCOMPRESSED_BYTES)
+                ? new BoundedOutput(Math.min(WINDOW_BYTES, 8 * stored.limit()), maxBytes)
                 : new BoundedOutput(0, 0);
         bytes = more ? window.toBuffer() : stored;
         reader = new FieldReader(bytes, 0, bytes.limit());
@@ -48,7 +52,7 @@ final class RecordStream implements AutoCloseable {
         }
         recordEnd = (long) position() + recordBytes;
         fill(1 + MAX_VARINT_BYTES);
-        reader.int8(); // Record attributes are unused.
+        attributes = reader.int8();
         timestampDelta = reader.varlong();
         offsetDelta = varint();
     }
@@ -56,6 +60,10 @@ final class RecordStream implements AutoCloseable {
     /** Returns the value of the record's length field, which does not count the field itself. */
     int recordBytes() {
         return recordBytes;
+    }
+
+    byte attributes() {
+        return attributes;
     }
 
     long timestampDelta() {
@@ -78,7 +86,17 @@ final class RecordStream implements AutoCloseable {
      */
     boolean skipRest() {
         boolean hasKey = skipField();
-        skipField();
+        skipValueAndHeaders();
+        return hasKey;
+    }
+
+    /**
+     * Checks the fields after the key.
+     *
+     * @return whether the record has a value
+     */
+    boolean skipValueAndHeaders() {
+        boolean hasValue = skipField();
         int headers = varint();
         if (headers < 0 || headers > rest() / BatchLayout.MIN_RECORD_HEADER_BYTES) {
             throw new CorruptBatchException(headers + " headers do not fit into the " + rest() + " bytes left");
@@ -93,7 +111,7 @@ final class RecordStream implements AutoCloseable {
             throw new CorruptBatchException(
                     "its length is " + recordBytes + ", but its fields have " + (recordBytes - rest()) + " bytes");
         }
-        return hasKey;
+        return hasValue;
     }
 
     /**
@@ -102,10 +120,26 @@ final class RecordStream implements AutoCloseable {
      */
     void copyRest(OutputStream out, byte[] scratch) throws IOException {
         while (rest() > 0) {
-            int length = available((int) Math.min(rest(), scratch.length));
-            bytes.get(reader.skip(length), scratch, 0, length);
-            out.write(scratch, 0, length);
+            ByteBuffer part = read((int) Math.min(rest(), scratch.length));
+            part.get(0, scratch, 0, part.limit());
+            out.write(scratch, 0, part.limit());
         }
+    }
+
+    /** Reads at least one and at most {@code wanted} bytes. The buffer is valid until the next call. */
+    ByteBuffer read(int wanted) {
+        int length = available(wanted);
+        return bytes.slice(reader.skip(length), length);
+    }
+
+    /** Reads the length of a key or a value; -1 for null. */
+    int fieldLength() {
+        int length = varint();
+        if (length < -1 || length > Math.max(rest(), 0)) {
+            throw new CorruptBatchException(
+                    "length " + length + " at byte " + position() + ", where " + rest() + " bytes are left");
+        }
+        return length;
     }
 
     /** Whether no bytes are left. If so, the codec has also checked the end of its stream. */
@@ -121,11 +155,7 @@ final class RecordStream implements AutoCloseable {
 
     /** Skips a length-prefixed field. Returns false if the field is null. */
     private boolean skipField() {
-        int length = varint();
-        if (length < -1 || length > Math.max(rest(), 0)) {
-            throw new CorruptBatchException(
-                    "length " + length + " at byte " + position() + ", where " + rest() + " bytes are left");
-        }
+        int length = fieldLength();
         for (int left = length; left > 0; ) {
             int step = available(left);
             reader.skip(step);

@@ -2,7 +2,6 @@ package io.raftlog.record;
 
 import com.github.luben.zstd.RecyclingBufferPool;
 import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdCompressCtx;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
 import java.io.ByteArrayInputStream;
@@ -41,12 +40,9 @@ final class ZstdCompression extends Compression {
     }
 
     @Override
-    void compressBest(byte[] source, int begin, int end, BoundedOutput target) {
-        int maxSize = (int) Zstd.compressBound(end - begin);
-        target.reserve(maxSize);
-        try (ZstdCompressCtx zstd = new ZstdCompressCtx().setLevel(BEST_LEVEL).setLong(WHOLE_BATCH_WINDOW_LOG)) {
-            target.advance(zstd.compressByteArray(target.array(), target.size(), maxSize, source, begin, end - begin));
-        }
+    OutputStream bestEncoder(int expectedBytes, BoundedOutput target) throws IOException {
+        return new ZstdOutputStreamNoFinalizer(target, RecyclingBufferPool.INSTANCE, BEST_LEVEL)
+                .setLong(WHOLE_BATCH_WINDOW_LOG);
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.BatchRules;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
@@ -10,17 +12,16 @@ import io.raftlog.record.RecordBatchValidator.Valid;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
-import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
- * Runs the {@link RecordBatchValidator} without blocking the caller, and forwards the batches of each partition in
- * order. Only small, uncompressed batches are validated on the calling thread.
+ * Runs the {@link RecordBatchValidator} without blocking the caller, and forwards the batches that one sender has for a
+ * partition in order. Only small, uncompressed batches are validated on the calling thread.
+ *
+ * <p>On the codec threads, a batch may cost only in proportion to its size as sent. A batch that expands more is
+ * validated again on the bulk threads, so compression bombs do not delay ordinary batches.
  *
  * <p>Thread-safe.
  */
@@ -31,40 +32,54 @@ public final class BatchValidation {
      */
     interface Next<T> extends BiFunction<List<ByteBuffer>, List<Result>, List<CompletableFuture<T>>> {}
 
+    /** The batches whose order must be preserved. */
+    record Sender(PartitionId partition, Object identity) {}
+
+    private interface Check {
+        Result apply(ByteBuffer batch, int maxUncompressedBytes);
+    }
+
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-    private final Executor executor;
-    private final long maxGrowthBytes;
-    /** For each partition with queued batches, completes when the last of them has been forwarded. */
-    private final Map<PartitionId, CompletableFuture<?>> tails = new ConcurrentHashMap<>();
+    /** A codec thread decompresses a batch to this multiple of its size, within the next two bounds. */
+    private static final long ORDINARY_RATIO = 32;
 
+    private static final int MIN_ORDINARY_BYTES = 128 << 10;
+    private static final int MAX_ORDINARY_BYTES = 8 << 20;
+
+    private final KeyedExecutor codecs;
+    private final KeyedExecutor bulk;
+    private final long maxGrowthBytes;
     private long growthBytes;
     /** Completes when {@link #growthBytes} is within its limit again. */
     private CompletableFuture<Void> capacity = DONE;
 
     /**
-     * @param executor decompresses and compresses; each of its threads holds one batch at a time
+     * @param codecs decompresses and compresses ordinary batches
+     * @param bulk does the same for batches that expand much; each of its threads holds one batch at a time
      * @param maxGrowthBytes the limit on the bytes that recompression adds to in-flight batches; above it, further
      *     batches wait. The limit is needed because connections count only the received size, and a batch can expand a
      *     thousandfold
      */
-    public BatchValidation(Executor executor, long maxGrowthBytes) {
-        this.executor = executor;
+    public BatchValidation(Executor codecs, Executor bulk, long maxGrowthBytes) {
+        this.codecs = new KeyedExecutor(codecs);
+        this.bulk = new KeyedExecutor(bulk);
         this.maxGrowthBytes = maxGrowthBytes;
     }
 
     /** Validates a producer's batches and passes them to {@code next}. Returns the futures from {@code next}. */
-    <T> List<CompletableFuture<T>> validate(PartitionId id, List<ByteBuffer> batches, BatchRules rules, Next<T> next) {
-        Function<ByteBuffer, Result> check = batch -> RecordBatchValidator.validate(batch, rules);
+    <T> List<CompletableFuture<T>> validate(Sender sender, List<ByteBuffer> batches, BatchRules rules, Next<T> next) {
+        Check check = (batch, maxBytes) -> RecordBatchValidator.validate(batch, rules, maxBytes);
         boolean mayRewrite = rules.compression()
                 .filter(target -> target.codec() != CompressionCodec.NONE
                         || batches.stream().anyMatch(RecordBatchValidator::isCompressed))
                 .isPresent();
         if (!mayRewrite) {
-            return validate(id, batches, check, next);
+            return validate(sender, batches, check, next);
         }
         return batches.stream()
-                .map(batch -> enqueue(id, () -> rewrite(batch, check, next)).thenCompose(response -> response))
+                .map(batch -> codecs.submit(sender, () -> rewrite(sender, batch, check, next, false))
+                        .thenCompose(response -> response))
                 .toList();
     }
 
@@ -72,18 +87,21 @@ public final class BatchValidation {
      * Validates batches that are copied from another log and passes them to {@code next}. Returns the futures from
      * {@code next}.
      */
-    <T> List<CompletableFuture<T>> validateCopies(PartitionId id, List<ByteBuffer> batches, Next<T> next) {
-        return validate(id, batches, RecordBatchValidator::validateCopy, next);
+    <T> List<CompletableFuture<T>> validateCopies(Sender sender, List<ByteBuffer> batches, Next<T> next) {
+        return validate(sender, batches, RecordBatchValidator::validateCopy, next);
     }
 
     private <T> List<CompletableFuture<T>> validate(
-            PartitionId id, List<ByteBuffer> batches, Function<ByteBuffer, Result> check, Next<T> next) {
-        Supplier<List<CompletableFuture<T>>> task =
-                () -> next.apply(batches, batches.stream().map(check).toList());
-        if (batches.stream().allMatch(BatchValidation::isCheap) && !tails.containsKey(id)) {
-            return task.get();
+            Sender sender, List<ByteBuffer> batches, Check check, Next<T> next) {
+        if (batches.stream().allMatch(BatchValidation::isCheap) && codecs.isIdle(sender)) {
+            return next.apply(
+                    batches,
+                    batches.stream()
+                            .map(batch -> check.apply(batch, RecordBatch.MAX_UNCOMPRESSED_BYTES))
+                            .toList());
         }
-        var forwarded = enqueue(id, () -> CompletableFuture.completedFuture(task.get()));
+        var forwarded = codecs.submit(
+                sender, () -> checkAll(sender, batches, check).thenApply(results -> next.apply(batches, results)));
         List<CompletableFuture<T>> responses = new ArrayList<>();
         for (int i = 0; i < batches.size(); i++) {
             int index = i;
@@ -96,16 +114,35 @@ public final class BatchValidation {
         return batch.remaining() <= RecordBatch.DEFAULT_MAX_BYTES && !RecordBatchValidator.isCompressed(batch);
     }
 
-    /** Starts a task on the executor once the partition's earlier tasks have completed. */
-    private <R> CompletableFuture<R> enqueue(PartitionId id, Supplier<CompletableFuture<R>> task) {
-        CompletableFuture<Void> forwarded = new CompletableFuture<>();
-        CompletableFuture<?> tail = tails.put(id, forwarded);
-        return (tail == null ? DONE : tail)
-                .thenComposeAsync(previous -> task.get(), executor)
-                .whenComplete((result, failure) -> {
-                    tails.remove(id, forwarded);
-                    forwarded.complete(null);
-                });
+    /** Checks each batch in a task of its own, so that other senders get their turn. Called on a codec thread. */
+    private CompletableFuture<List<Result>> checkAll(Sender sender, List<ByteBuffer> batches, Check check) {
+        List<Result> results = new ArrayList<>();
+        CompletableFuture<Void> checked = DONE;
+        for (int i = 0; i < batches.size(); i++) {
+            ByteBuffer batch = batches.get(i);
+            checked = checked.thenComposeAsync(
+                            previous -> check(sender, batch, check), i == 0 ? Runnable::run : codecs.executor())
+                    .thenAccept(results::add);
+        }
+        return checked.thenApply(all -> results);
+    }
+
+    private CompletableFuture<Result> check(Sender sender, ByteBuffer batch, Check check) {
+        Result result = check.apply(batch, ordinaryBytes(batch));
+        return mayHaveStoppedEarly(batch, result)
+                ? bulk.supply(sender.partition(), () -> check.apply(batch, RecordBatch.MAX_UNCOMPRESSED_BYTES))
+                : CompletableFuture.completedFuture(result);
+    }
+
+    private static int ordinaryBytes(ByteBuffer batch) {
+        return (int) Math.min(MAX_ORDINARY_BYTES, Math.max(MIN_ORDINARY_BYTES, ORDINARY_RATIO * batch.remaining()));
+    }
+
+    private static boolean mayHaveStoppedEarly(ByteBuffer batch, Result result) {
+        return RecordBatchValidator.isCompressed(batch)
+                && result.refusal()
+                        .filter(refusal -> refusal.code() == ErrorCode.RECORD_TOO_LARGE)
+                        .isPresent();
     }
 
     /**
@@ -113,12 +150,17 @@ public final class BatchValidation {
      * the inner future is the result of {@code next}.
      */
     private <T> CompletableFuture<CompletableFuture<T>> rewrite(
-            ByteBuffer batch, Function<ByteBuffer, Result> check, Next<T> next) {
+            Sender sender, ByteBuffer batch, Check check, Next<T> next, boolean onBulkThread) {
         CompletableFuture<Void> awaited = capacity();
         if (!awaited.isDone()) {
-            return awaited.thenComposeAsync(free -> rewrite(batch, check, next), executor);
+            return awaited.thenComposeAsync(
+                    free -> rewrite(sender, batch, check, next, onBulkThread),
+                    (onBulkThread ? bulk : codecs).executor());
         }
-        Result result = check.apply(batch);
+        Result result = check.apply(batch, onBulkThread ? RecordBatch.MAX_UNCOMPRESSED_BYTES : ordinaryBytes(batch));
+        if (!onBulkThread && mayHaveStoppedEarly(batch, result)) {
+            return bulk.submit(sender.partition(), () -> rewrite(sender, batch, check, next, true));
+        }
         int growth = result instanceof Valid valid ? Math.max(0, valid.batch().remaining() - batch.remaining()) : 0;
         CompletableFuture<T> response =
                 next.apply(List.of(batch), List.of(result)).get(0);

@@ -171,7 +171,8 @@ public final class FetchHandler {
         }
     }
 
-    private static Fetched<ByteBuffer> read(Fetched<StoredBatches> found) {
+    /** Reads the batches into memory, without the records of aborted transactions. */
+    static Fetched<ByteBuffer> read(Fetched<StoredBatches> found) {
         try {
             return found.withBatches(CommittedRecords.of(found.batches().read(), found.aborted()));
         } catch (IOException e) {

@@ -67,6 +67,9 @@ public final class GroupHandler {
 
     private static final int MAX_WAIT_MS = 30_000;
 
+    /** One request for lags may cover as many partitions as the cluster may have offsets, but at least this many. */
+    private static final int MIN_LAG_ROWS = 100_000;
+
     private final int nodeId;
     private final GroupCoordinator coordinator;
     private final MetadataAccess metadata;
@@ -202,13 +205,15 @@ public final class GroupHandler {
                 : list().thenApply(all -> all.getGroupsList().stream()
                         .map(ListedGroup::getGroupId)
                         .toList());
-        return groupIds.thenCompose(ids -> Futures.inBatches(ids, MAX_GROUPS_IN_FLIGHT, this::lagOrError))
+        var rows = new GroupLagHandler.RowLimit(
+                Math.max(MIN_LAG_ROWS, settings.limits().offsets()));
+        return groupIds.thenCompose(ids -> Futures.inBatches(ids, MAX_GROUPS_IN_FLIGHT, id -> lagOrError(id, rows)))
                 .thenApply(all ->
                         GetGroupLagResponse.newBuilder().addAllGroups(all).build());
     }
 
-    private CompletableFuture<GroupLag> lagOrError(String groupId) {
-        return atCoordinator(groupId, () -> lags.lag(groupId))
+    private CompletableFuture<GroupLag> lagOrError(String groupId, GroupLagHandler.RowLimit rows) {
+        return atCoordinator(groupId, () -> lags.lag(groupId, rows))
                 .exceptionally(failure -> GroupLag.newBuilder()
                         .setGroupId(groupId)
                         .setError(Protos.error(RequestException.unwrap(failure)))
@@ -265,6 +270,7 @@ public final class GroupHandler {
         after.keySet().removeAll(unset);
         after.putAll(set);
         RequestException.throwIfPresent(settings.check(after));
+        ConfigCapacity.require(image, groupId, image.groupConfigs().of(groupId), after);
         return validateOnly
                 ? CompletableFuture.completedFuture(image)
                 : metadata.change(Commands.alterGroupConfigs(

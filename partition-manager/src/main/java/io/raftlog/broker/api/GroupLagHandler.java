@@ -11,6 +11,8 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.GroupLag;
 import io.raftlog.protocol.v1.GroupMember;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -38,14 +41,45 @@ record GroupLagHandler(
         GroupCoordinator coordinator, MetadataAccess metadata, LeaderQueries leaders, CatchUpEstimator estimator) {
     private static final long UNKNOWN = -1;
 
-    CompletableFuture<GroupLag> lag(String groupId) {
+    private static final int MAX_PARTITIONS_IN_FLIGHT = 128;
+
+    /**
+     * Limits the partitions and members that one request visits, which its size does not reveal.
+     *
+     * <p>Thread-safe.
+     */
+    static final class RowLimit {
+        private final long maxRows;
+        private final AtomicLong rows = new AtomicLong();
+
+        RowLimit(long maxRows) {
+            this.maxRows = maxRows;
+        }
+
+        /** Counts rows. Returns the refusal if the request has exceeded its limit. */
+        Optional<Refusal> add(long count) {
+            return rows.addAndGet(count) <= maxRows
+                    ? Optional.empty()
+                    : Optional.of(new Refusal(
+                            ErrorCode.LIMIT_EXCEEDED,
+                            "the groups of this request read more than " + maxRows + " partitions",
+                            "name fewer groups: raftlog group lag GROUP"));
+        }
+    }
+
+    CompletableFuture<GroupLag> lag(String groupId, RowLimit rows) {
+        Optional<Refusal> exceeded = rows.add(0);
+        if (exceeded.isPresent()) {
+            return new RequestException(exceeded.get()).toFuture();
+        }
         return coordinator
                 .describe(groupId)
-                .thenCombine(coordinator.offsets(groupId, Optional.empty()), this::lag)
+                .thenCombine(
+                        coordinator.offsets(groupId, Optional.empty()), (group, offsets) -> lag(group, offsets, rows))
                 .thenCompose(Function.identity());
     }
 
-    private CompletableFuture<GroupLag> lag(GroupInfo group, GroupOffsets offsets) {
+    private CompletableFuture<GroupLag> lag(GroupInfo group, GroupOffsets offsets, RowLimit rows) {
         MetadataImage image = metadata.image();
         Map<PartitionId, GroupMember> owners = new HashMap<>();
         for (GroupMember member : group.getMembersList()) {
@@ -59,15 +93,16 @@ record GroupLagHandler(
                 .forEach(topic -> IntStream.range(0, topic.partitions().size())
                         .mapToObj(topic::partitionId)
                         .forEach(partitions::add));
-        return Futures.all(partitions.stream()
-                        .flatMap(partition ->
-                                image
-                                        .topic(partition.topicId())
-                                        .map(topic -> offsets.of(partition, topic.name()))
-                                        .stream())
-                        .sorted(Offset.BY_PARTITION)
-                        .map(committed -> partitionLag(committed, owners.get(committed.partition())))
-                        .toList())
+        RequestException.throwIfPresent(rows.add(Math.max(partitions.size(), group.getMembersCount())));
+        List<Offset> sorted = partitions.stream()
+                .flatMap(partition ->
+                        image.topic(partition.topicId()).map(topic -> offsets.of(partition, topic.name())).stream())
+                .sorted(Offset.BY_PARTITION)
+                .toList();
+        return Futures.inBatches(
+                        sorted,
+                        MAX_PARTITIONS_IN_FLIGHT,
+                        committed -> partitionLag(committed, owners.get(committed.partition())))
                 .thenApply(lags -> total(group, lags));
     }
 
@@ -91,9 +126,8 @@ record GroupLagHandler(
                     lag.setLogStartOffset(log.start())
                             .setEndOffset(log.end())
                             .setRecords(Math.max(0, log.end() - next));
-                    return behindMs(partition, next, log.end());
+                    return addTimeLag(lag, partition, next, log.end());
                 })
-                .thenApply(lag::setBehindMs)
                 .exceptionally(failure -> lag.setError(
                                 Protos.error(RequestException.unwrap(failure).refusal()))
                         .setLogStartOffset(UNKNOWN)
@@ -103,16 +137,22 @@ record GroupLagHandler(
                 .thenApply(PartitionLag.Builder::build);
     }
 
-    /** The time between the first unprocessed record and the last record. */
-    private CompletableFuture<Long> behindMs(PartitionId partition, long next, long end) {
+    /** Adds the time between the first unprocessed record and the last record. */
+    private CompletableFuture<PartitionLag.Builder> addTimeLag(
+            PartitionLag.Builder lag, PartitionId partition, long next, long end) {
         if (next >= end) {
-            return CompletableFuture.completedFuture(0L);
+            return CompletableFuture.completedFuture(lag.setBehindMs(0));
         }
-        return leaders.timestampAt(partition, next)
-                .thenCombine(
-                        leaders.timestampAt(partition, end - 1),
-                        (first, last) -> first < 0 || last < 0 ? UNKNOWN : Math.max(0, last - first))
-                .exceptionally(failure -> UNKNOWN);
+        return leaders.recordAt(partition, next)
+                .thenCombine(leaders.recordAt(partition, end - 1), (first, last) -> {
+                    if (first.offset() >= end) {
+                        // Only a transaction marker follows, and no consumer ever processes one.
+                        return lag.setRecords(0).setBehindMs(0);
+                    }
+                    boolean known = first.timestamp() >= 0 && last.timestamp() >= 0;
+                    return lag.setBehindMs(known ? Math.max(0, last.timestamp() - first.timestamp()) : UNKNOWN);
+                })
+                .exceptionally(failure -> lag.setBehindMs(UNKNOWN));
     }
 
     private GroupLag total(GroupInfo group, List<PartitionLag> partitions) {

@@ -198,8 +198,10 @@ record GroupOffsetHandler(
 
     CompletableFuture<FetchOffsetsResponse> fetch(FetchOffsetsRequest request) {
         Optional<MemberEpoch> member = member(request.getMemberId(), request.getMemberEpoch());
-        List<PartitionId> requested =
-                request.getPartitionsList().stream().map(Protos::partitionId).toList();
+        List<PartitionId> requested = request.getPartitionsList().stream()
+                .map(Protos::partitionId)
+                .distinct()
+                .toList();
         CompletableFuture<GroupOffsets> committed = member.isPresent() && !requested.isEmpty()
                 ? startOffsets(request.getGroupId(), member, requested)
                 : coordinator.offsets(request.getGroupId(), member);

@@ -6,6 +6,7 @@ import io.raftlog.broker.cluster.PartitionLeaders;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
@@ -113,20 +114,19 @@ public final class LeaderHandler {
                 pending.put(id, preferred);
             }
         });
-        return leaders.await(
-                        () -> {
-                            pending.entrySet().removeIf(entry -> leaderId(entry.getKey()) == entry.getValue());
-                            return CompletableFuture.completedFuture(pending.isEmpty());
-                        },
-                        timeout)
-                .thenApply(inTime -> {
-                    pending.forEach((id, node) -> results.put(
-                            id,
-                            new Election(
-                                    Outcome.TIMED_OUT,
-                                    "node " + node + " does not lead yet; it will once it has caught up")));
-                    return results;
-                });
+        var transferred = leaders.await(
+                () -> {
+                    pending.entrySet().removeIf(entry -> leaderId(entry.getKey()) == entry.getValue());
+                    return CompletableFuture.completedFuture(pending.isEmpty());
+                },
+                timeout);
+        return Futures.mapCancellable(transferred, inTime -> {
+            pending.forEach((id, node) -> results.put(
+                    id,
+                    new Election(
+                            Outcome.TIMED_OUT, "node " + node + " does not lead yet; it will once it has caught up")));
+            return results;
+        });
     }
 
     private Election election(int leader, int preferred, boolean unclean) {

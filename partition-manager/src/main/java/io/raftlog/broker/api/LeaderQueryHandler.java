@@ -7,17 +7,18 @@ import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.common.Futures;
+import io.raftlog.log.StoredBatches;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.Isolation;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.peer.v1.LeaderQuery;
 import io.raftlog.peer.v1.LeaderQueryResponse;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.PeerPort;
-import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
-import java.nio.ByteBuffer;
+import io.raftlog.record.RecordScanner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -110,10 +111,8 @@ public final class LeaderQueryHandler implements LeaderQueries {
     }
 
     @Override
-    public CompletableFuture<Long> timestampAt(PartitionId partition, long offset) {
-        return new Search(partition, LeaderQuery.newBuilder().setAtOffset(offset))
-                .start()
-                .thenApply(TimedOffset::timestamp);
+    public CompletableFuture<TimedOffset> recordAt(PartitionId partition, long offset) {
+        return new Search(partition, LeaderQuery.newBuilder().setAtOffset(offset)).start();
     }
 
     private CompletableFuture<TimedOffset> query(int node, LeaderQuery query) {
@@ -140,39 +139,40 @@ public final class LeaderQueryHandler implements LeaderQueries {
             case EARLIEST -> listOffsets.handle(partition, new OffsetPosition.Earliest());
             case LAST_STABLE -> listOffsets.handle(partition, new OffsetPosition.LastStable());
             case AT_TIME_MS -> listOffsets.handle(partition, new OffsetPosition.AtTime(query.getAtTimeMs()));
-            case AT_OFFSET -> readTimestamp(partition, query.getAtOffset());
+            case AT_OFFSET -> readRecord(partition, query.getAtOffset());
             case QUERY_NOT_SET -> throw RequestException.invalid("this node does not know this kind of query");
         };
     }
 
-    private CompletableFuture<TimedOffset> readTimestamp(PartitionId partition, long offset) {
-        return fetch.read(new FetchRequest(Duration.ZERO, 0, 1, List.of(new FetchRequest.Target(partition, offset, 1))))
-                .thenApply(reply -> {
-                    try (FetchReply<ByteBuffer> closing = reply) {
-                        FetchReply.Fetched<ByteBuffer> fetched =
-                                closing.partitions().get(0);
-                        if (fetched.failure().isPresent()) {
-                            throw fetched.failure().get();
-                        }
-                        return new TimedOffset(offset, timestampAt(fetched.batches(), offset));
-                    }
-                });
+    private CompletableFuture<TimedOffset> readRecord(PartitionId partition, long offset) {
+        var target = new FetchRequest.Target(partition, offset, 1);
+        return fetch.find(new FetchRequest(Duration.ZERO, 0, 1, List.of(target), Isolation.READ_COMMITTED))
+                .thenCompose(reply -> listOffsets
+                        .scan(partition, () -> recordAt(reply.partitions().get(0), offset))
+                        .whenComplete((found, failure) -> reply.close()));
     }
 
-    private static long timestampAt(ByteBuffer batches, long offset) {
-        for (RecordBatch batch : RecordBatches.in(batches)) {
-            for (Record record : batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
-                if (record.offset() >= offset) {
-                    return record.timestamp();
+    private static TimedOffset recordAt(FetchReply.Fetched<StoredBatches> fetched, long offset) {
+        if (fetched.failure().isPresent()) {
+            throw fetched.failure().get();
+        }
+        long next = offset;
+        for (RecordBatch batch : RecordBatches.in(FetchHandler.read(fetched).batches())) {
+            try (RecordScanner record = RecordScanner.withoutKeys(batch)) {
+                while (record.next()) {
+                    if (record.offset() >= offset) {
+                        return new TimedOffset(record.offset(), record.timestamp());
+                    }
                 }
             }
-            if (batch.count() == 0 && batch.nextOffset() > offset && batch.maxTimestamp() >= 0) {
+            next = Math.max(next, batch.nextOffset());
+            if (batch.count() == 0 && next > offset && batch.maxTimestamp() >= 0) {
                 // An empty batch that replaces a transaction marker or an aborted batch keeps its timestamp. The empty
                 // batches that compaction leaves have no timestamp.
-                return batch.maxTimestamp();
+                return new TimedOffset(next, batch.maxTimestamp());
             }
         }
-        return -1;
+        return new TimedOffset(next, -1);
     }
 
     /** One query, which is retried on the replicas until the leader responds. */

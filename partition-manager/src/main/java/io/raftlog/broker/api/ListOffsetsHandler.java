@@ -1,6 +1,7 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.OffsetPosition;
+import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.EpochEnd;
@@ -16,6 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -26,18 +28,23 @@ import java.util.function.Supplier;
 public final class ListOffsetsHandler {
     private static final TimedOffset NO_SUCH_RECORD = new TimedOffset(-1, -1);
 
+    /** The longest wait of a search for its turn. It bounds the queue, whose callers may have disconnected. */
+    static final Duration MAX_QUEUE_TIME = Duration.ofSeconds(10);
+
     private final Routing routing;
     private final Duration timeout;
-    private final Executor executor;
+    private final KeyedExecutor searches;
+    private final LongSupplier nanoTime;
 
     /**
      * @param timeout how long a leader may take to confirm its leadership
-     * @param executor reads the files
+     * @param bulk reads and decompresses batches
      */
-    public ListOffsetsHandler(Routing routing, Duration timeout, Executor executor) {
+    public ListOffsetsHandler(Routing routing, Duration timeout, Executor bulk, LongSupplier nanoTime) {
         this.routing = routing;
         this.timeout = timeout;
-        this.executor = executor;
+        this.searches = new KeyedExecutor(bulk);
+        this.nanoTime = nanoTime;
     }
 
     /**
@@ -50,10 +57,10 @@ public final class ListOffsetsHandler {
                 return CompletableFuture.completedFuture(new TimedOffset(status.logStartOffset(), -1));
             }
             if (position instanceof OffsetPosition.Latest) {
-                return confirmed(partition, Runnable::run, end -> new TimedOffset(end, -1));
+                return confirmed(partition, end -> new TimedOffset(end, -1));
             }
             if (position instanceof OffsetPosition.LastStable) {
-                return confirmed(partition, Runnable::run, end -> new TimedOffset(partition.lastStableOffset(), -1));
+                return confirmed(partition, end -> new TimedOffset(partition.lastStableOffset(), -1));
             }
             if (position instanceof OffsetPosition.AtTime at) {
                 return search(partition, at.isolation(), () -> partition.offsetForTime(at.timestampMs()));
@@ -69,7 +76,7 @@ public final class ListOffsetsHandler {
     public CompletableFuture<Optional<EpochEnd>> endOf(PartitionId id, int epoch) {
         return asLeader(
                 id,
-                (partition, status) -> confirmed(partition, Runnable::run, end -> {
+                (partition, status) -> confirmed(partition, end -> {
                     int leaderEpoch = partition.leadingEpoch();
                     if (leaderEpoch == 0) {
                         throw routing.notLeader(id);
@@ -91,43 +98,58 @@ public final class ListOffsetsHandler {
 
     private CompletableFuture<TimedOffset> search(
             LocalPartition partition, Isolation isolation, Supplier<Optional<TimedOffset>> search) {
-        return confirmed(
-                partition,
-                executor,
-                end -> search.get()
-                        .filter(found -> isolation == Isolation.READ_UNCOMMITTED
-                                || found.offset() < partition.lastStableOffset())
-                        .orElse(NO_SUCH_RECORD));
+        return confirmed(partition, end -> end)
+                .thenCompose(end -> scan(
+                        partition.id(),
+                        () -> search.get()
+                                .filter(found -> isolation == Isolation.READ_UNCOMMITTED
+                                        || found.offset() < partition.lastStableOffset())
+                                .orElse(NO_SUCH_RECORD)));
+    }
+
+    /**
+     * Runs a task that decompresses stored batches. Partitions take turns, so that the searches of one partition do not
+     * delay those of others.
+     */
+    <T> CompletableFuture<T> scan(PartitionId id, Supplier<T> task) {
+        long queuedNanos = nanoTime.getAsLong();
+        return searches.supply(id, () -> {
+            if (nanoTime.getAsLong() - queuedNanos > MAX_QUEUE_TIME.toNanos()) {
+                throw new RequestException(
+                        ErrorCode.READ_UNAVAILABLE,
+                        "too many searches by time are waiting for " + routing.name(id),
+                        "try again shortly");
+            }
+            return task.get();
+        });
     }
 
     /**
      * Performs a linearizable read: waits until a quorum has confirmed the leadership and every acknowledged entry is
      * applied. Consumers seek to the result, so a stale value would make them skip or repeat records.
      *
-     * @param read gets the high watermark, and runs on {@code reader}
+     * @param read gets the high watermark
      */
-    private <T> CompletableFuture<T> confirmed(LocalPartition partition, Executor reader, LongFunction<T> read) {
+    private <T> CompletableFuture<T> confirmed(LocalPartition partition, LongFunction<T> read) {
         return partition
                 .endOffset()
                 .copy()
                 .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
-                .handleAsync(
-                        (end, failure) -> {
-                            if (end != null) {
-                                return read.apply(end);
-                            }
-                            if (partition
-                                    .status()
-                                    .filter(PartitionReplica.Status::leader)
-                                    .isEmpty()) {
-                                throw routing.notLeader(partition.id());
-                            }
-                            throw new RequestException(
-                                    ErrorCode.READ_UNAVAILABLE,
-                                    "the leader of " + routing.name(partition.id())
-                                            + " could not confirm with a majority that it still leads: " + failure,
-                                    "try again; see which nodes run: raftlog cluster health");
-                        },
-                        reader);
+                .handle((end, failure) -> {
+                    if (end != null) {
+                        return read.apply(end);
+                    }
+                    if (partition
+                            .status()
+                            .filter(PartitionReplica.Status::leader)
+                            .isEmpty()) {
+                        throw routing.notLeader(partition.id());
+                    }
+                    throw new RequestException(
+                            ErrorCode.READ_UNAVAILABLE,
+                            "the leader of " + routing.name(partition.id())
+                                    + " could not confirm with a majority that it still leads: " + failure,
+                            "try again; see which nodes run: raftlog cluster health");
+                });
     }
 }

@@ -17,8 +17,10 @@ import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.raft.RaftMember;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -29,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class MetadataHandler {
     private static final int MAX_TOPIC_NAMES = 10_000;
+    private static final int MAX_NAMES_WITH_SUGGESTIONS = 16;
 
     private final String clusterId;
     private final int nodeId;
@@ -116,13 +119,15 @@ public final class MetadataHandler {
                 response.addAwaitedNodes(node(founder.nodeId(), founder.address()));
             }
         }
-        for (String name : names.isEmpty() ? image.topics().keySet() : names) {
+        // A suggestion compares the name with all topics, so only a short request gets any.
+        Set<String> suggestions =
+                names.size() <= MAX_NAMES_WITH_SUGGESTIONS ? image.topics().keySet() : Set.of();
+        for (String name : names.isEmpty() ? image.topics().keySet() : new LinkedHashSet<>(names)) {
             response.addTopics(image.topic(name)
                     .map(topic -> describe(image, topic))
                     .orElseGet(() -> TopicInfo.newBuilder()
                             .setName(name)
-                            .setError(Protos.error(
-                                    TopicRules.unknownTopic(name, image.topics().keySet())))
+                            .setError(Protos.error(TopicRules.unknownTopic(name, suggestions)))
                             .build()));
         }
         return response.build();

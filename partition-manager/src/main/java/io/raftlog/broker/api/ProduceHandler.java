@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.api.BatchValidation.Sender;
 import io.raftlog.broker.cluster.ProducerIds;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.runtime.NodeMeter;
@@ -30,7 +31,8 @@ import java.util.stream.IntStream;
 /**
  * Appends record batches. Every batch is validated before it is proposed.
  *
- * <p>Thread-safe. Batches that one thread passes are appended to their partition in that order.
+ * <p>Thread-safe. Batches that one thread passes for a connection or an SDK producer are appended to their partition
+ * in that order.
  */
 public final class ProduceHandler {
     private static final int MAX_COPIES = 1000;
@@ -118,7 +120,7 @@ public final class ProduceHandler {
      * @return a future for each batch; they succeed or fail independently
      */
     public List<CompletableFuture<Appended>> append(PartitionId id, List<ByteBuffer> batches) {
-        return withinLimit(id, batches, () -> append(id, batches, new AppendOrder()));
+        return withinLimit(id, batches, () -> append(producerOf(id, batches), batches, new AppendOrder()));
     }
 
     /**
@@ -128,12 +130,21 @@ public final class ProduceHandler {
      * @param order the ordering state of the producer's connection
      */
     public List<CompletableFuture<Appended>> append(PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
+        return append(new Sender(id, order), batches, order);
+    }
+
+    private static Sender producerOf(PartitionId id, List<ByteBuffer> batches) {
+        boolean readable = !batches.isEmpty() && matches(batches.get(0), header -> true);
+        return new Sender(id, readable ? RecordBatch.of(batches.get(0)).producerId() : RecordBatch.NO_PRODUCER_ID);
+    }
+
+    private List<CompletableFuture<Appended>> append(Sender sender, List<ByteBuffer> batches, AppendOrder order) {
         AppendOrder fences = fencesFor(batches, order);
         return batches.stream().anyMatch(batch -> matches(batch, RecordBatch::isTransactional))
                 ? batches.stream()
-                        .map(batch -> appendInTransaction(id, batch, fences))
+                        .map(batch -> appendInTransaction(sender, batch, fences))
                         .toList()
-                : validateAndAppend(id, batches, LocalPartition::append, Origin.PRODUCER, fences);
+                : validateAndAppend(sender, batches, LocalPartition::append, Origin.PRODUCER, fences);
     }
 
     /**
@@ -174,7 +185,8 @@ public final class ProduceHandler {
         List<CompletableFuture<Appended>> results = withinLimit(
                 id,
                 batches,
-                () -> validateAndAppend(id, batches, LocalPartition::append, Origin.COPY, new AppendOrder()));
+                () -> validateAndAppend(
+                        producerOf(id, batches), batches, LocalPartition::append, Origin.COPY, new AppendOrder()));
         int last = results.size() - 1;
         return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
                 .handle((done, anyFailure) -> {
@@ -244,25 +256,26 @@ public final class ProduceHandler {
     }
 
     /** Appends one batch. A transactional batch belongs to the transaction that its producer has open now. */
-    private CompletableFuture<Appended> appendInTransaction(PartitionId id, ByteBuffer bytes, AppendOrder order) {
+    private CompletableFuture<Appended> appendInTransaction(Sender sender, ByteBuffer bytes, AppendOrder order) {
         if (!matches(bytes, RecordBatch::isTransactional)) {
-            return validateAndAppend(id, List.of(bytes), LocalPartition::append, Origin.PRODUCER, order)
+            return validateAndAppend(sender, List.of(bytes), LocalPartition::append, Origin.PRODUCER, order)
                     .get(0);
         }
         RecordBatch header = RecordBatch.of(bytes);
         return transactions
-                .number(header.producerId(), header.producerEpoch(), id)
+                .number(header.producerId(), header.producerEpoch(), sender.partition())
                 .thenCompose(number -> {
                     PendingAppends.Append append = (partition, batches) -> batches.stream()
                             .map(batch -> partition.append(batch, number))
                             .toList();
-                    return validateAndAppend(id, List.of(bytes), append, Origin.PRODUCER, order)
+                    return validateAndAppend(sender, List.of(bytes), append, Origin.PRODUCER, order)
                             .get(0);
                 });
     }
 
     private List<CompletableFuture<Appended>> validateAndAppend(
-            PartitionId id, List<ByteBuffer> batches, PendingAppends.Append append, Origin origin, AppendOrder order) {
+            Sender sender, List<ByteBuffer> batches, PendingAppends.Append append, Origin origin, AppendOrder order) {
+        PartitionId id = sender.partition();
         LocalPartition partition = routing.find(id).orElse(null);
         if (partition == null) {
             return failAll(id, batches, order, routing.noReplica(id).thenCompose(RequestException::toFuture));
@@ -289,8 +302,8 @@ public final class ProduceHandler {
                                 .toList(),
                         append));
         return origin == Origin.COPY
-                ? validation.validateCopies(id, batches, next)
-                : order.track(id, validation.validate(id, batches, rules, next));
+                ? validation.validateCopies(sender, batches, next)
+                : order.track(id, validation.validate(sender, batches, rules, next));
     }
 
     /** Decides whether a validated batch is admitted, and if so counts it as in flight. */

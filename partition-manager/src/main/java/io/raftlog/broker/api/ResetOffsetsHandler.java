@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import com.google.protobuf.UnknownFieldSet;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.GroupCoordinator;
@@ -102,12 +103,20 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
             return CompletableFuture.completedFuture(
                     List.copyOf(offsets.offsets().values()));
         }
+        // Entries that differ only in unknown fields are equal, because each may select all partitions of its topic.
+        List<TopicToReset> distinct = topics.stream()
+                .map(topic -> topic.toBuilder()
+                        .setUnknownFields(UnknownFieldSet.getDefaultInstance())
+                        .build())
+                .distinct()
+                .toList();
         return Futures.inBatches(
-                        topics,
+                        distinct,
                         1,
                         selected -> metadata.topic(selected.getTopic())
                                 .thenApply(topic -> select(offsets, topic, selected.getPartitionsList())))
-                .thenApply(byTopic -> byTopic.stream().flatMap(List::stream).toList());
+                .thenApply(byTopic ->
+                        byTopic.stream().flatMap(List::stream).distinct().toList());
     }
 
     private static List<Offset> select(GroupOffsets offsets, RegisteredTopic topic, List<Integer> partitions) {

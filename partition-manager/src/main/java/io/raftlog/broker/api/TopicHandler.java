@@ -16,6 +16,7 @@ import io.raftlog.protocol.v1.AlterTopicResponse;
 import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.CreateTopicResponse;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,6 +49,7 @@ public final class TopicHandler {
     /** @param assignments the nodes of each partition, the preferred leader first; empty to let the cluster choose */
     public CompletableFuture<CreateTopicResponse> create(
             Caller caller, CreateTopicRequest request, List<List<Integer>> assignments) {
+        ConfigCapacity.require(metadata.image(), request.getName(), Map.of(), request.getConfigsMap());
         UUID id = PartitionId.toTopicId(UUID.randomUUID());
         Command command = Commands.createTopic(
                 id,
@@ -113,6 +115,10 @@ public final class TopicHandler {
     /** @param assignments the nodes of each new partition, as for {@link #create} */
     public CompletableFuture<AlterTopicResponse> alter(AlterTopicRequest request, List<List<Integer>> assignments) {
         return metadata.topic(request.getName()).thenCompose(topic -> {
+            Map<String, String> after = new HashMap<>(topic.configs());
+            request.getUnsetConfigsList().forEach(after::remove);
+            after.putAll(request.getSetConfigsMap());
+            ConfigCapacity.require(metadata.image(), topic.name(), topic.configs(), after);
             Command command = Commands.alterTopic(
                     topic.id(),
                     request.getSetConfigsMap(),

@@ -79,7 +79,7 @@ public final class PartitionLeaders {
     /**
      * Polls a condition about partition leaders until it holds. The first check runs on the calling thread.
      *
-     * @return true once the condition holds, false after the timeout
+     * @return true once the condition holds, false after the timeout; cancelling it ends the polling
      */
     public CompletableFuture<Boolean> await(Supplier<CompletableFuture<Boolean>> condition, Duration timeout) {
         return new Wait(condition, CompletableFuture::new, timeout).start();
@@ -120,7 +120,7 @@ public final class PartitionLeaders {
 
         private void proceed(CompletableFuture<Boolean> check) {
             check.thenAccept(met -> {
-                        if (met || deadlineNanos - nanoTime.getAsLong() <= 0) {
+                        if (met || result.isCancelled() || deadlineNanos - nanoTime.getAsLong() <= 0) {
                             result.complete(met);
                         } else {
                             proceed(pause().thenCompose(over -> condition.get()));

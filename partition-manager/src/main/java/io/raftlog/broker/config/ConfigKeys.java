@@ -53,6 +53,7 @@ public final class ConfigKeys {
     static final String GROUP_MAX_GROUPS = "group.max.groups";
     static final String GROUP_MAX_MEMBERS = "group.max.members";
     static final String GROUP_MAX_OFFSETS = "group.max.offsets";
+    static final String GROUP_MAX_BYTES = "group.max.bytes";
     static final String OFFSETS_RETENTION_MINUTES = "offsets.retention.minutes";
     static final String LEADER_BALANCE_INTERVAL_MS = "leader.balance.interval.ms";
     static final String MAX_CONNECTIONS = "max.connections";
@@ -297,8 +298,9 @@ public final class ConfigKeys {
                     between(16_384, 5_000_000),
                     LOW,
                     "Maximum number of producers whose state a partition keeps; others are refused until idle ones have expired. The default"
-                            + " allows 277 new producers a second. Each takes about 250 bytes of heap, on the leader twice that. The"
-                            + " same on all nodes.")
+                            + " allows 277 new producers a second. Each takes about 250 bytes of heap, on the leader twice that. Once"
+                            + " the producers of all partitions take a sixth of a node's heap, each partition is limited to an equal"
+                            + " share of that. The same on all nodes.")
             .define(
                     TRANSACTIONAL_ID_EXPIRATION_MS,
                     INT,
@@ -310,12 +312,13 @@ public final class ConfigKeys {
             .define(
                     TRANSACTIONAL_IDS_MAX_BYTES,
                     LONG,
-                    64L * MIB,
-                    between(MIB, 1024L * MIB),
+                    0L,
+                    between(0, 1024L * MIB),
                     LOW,
                     "Heap for transactional ids, about 300 bytes each, on every node. Above this limit, unused ids"
                             + " expire early, starting with the oldest ids that differ only in their numbers, such"
-                            + " as those of one Flink job. The same on all nodes.")
+                            + " as those of one Flink job. The partitions of open transactions may take as much again."
+                            + " 0: a sixteenth of the node's heap, up to 64 MiB. The same on all nodes.")
             .define(
                     TRANSACTION_MAX_TIMEOUT_MS,
                     INT,
@@ -364,6 +367,16 @@ public final class ConfigKeys {
                             + " for each 8 KiB of the node's heap, up to a million. At the limit, groups that are"
                             + " unused for longer than offsets.retention.minutes are evicted; if there are none, new"
                             + " groups are refused. The value on the group coordinator's node applies.")
+            .define(
+                    GROUP_MAX_BYTES,
+                    LONG,
+                    0L,
+                    between(0, 64L * 1024 * MIB),
+                    LOW,
+                    "Heap for consumer groups: members, subscriptions, assignments, and long ids and offset metadata."
+                            + " 0: a sixth of the node's heap. At the limit, new groups and members are refused, and"
+                            + " groups that are unused for longer than offsets.retention.minutes are evicted. Existing"
+                            + " ones may grow by another quarter.")
             .define(
                     GROUP_MAX_MEMBERS,
                     INT,

@@ -9,5 +9,11 @@ package io.raftlog.broker.config;
  * @param groups the maximum number of groups in the cluster, including those that only have offsets
  * @param members the maximum number of members in one group
  * @param offsets the maximum number of committed offsets of all groups together
+ * @param bytes the estimated heap of all groups, above which no group or member is added
  */
-public record GroupLimits(int groups, int members, int offsets) {}
+public record GroupLimits(int groups, int members, int offsets, long bytes) {
+    /** Creates limits on the numbers only. */
+    public GroupLimits(int groups, int members, int offsets) {
+        this(groups, members, offsets, Long.MAX_VALUE / 2);
+    }
+}

@@ -220,7 +220,7 @@ public record NodeConfig(
                     new TransactionLimits(
                             millis(ConfigKeys.TRANSACTION_MAX_TIMEOUT_MS),
                             millis(ConfigKeys.TRANSACTIONAL_ID_EXPIRATION_MS),
-                            longNumber(ConfigKeys.TRANSACTIONAL_IDS_MAX_BYTES)),
+                            bytesOrShareOfHeap(ConfigKeys.TRANSACTIONAL_IDS_MAX_BYTES, 16, 64 << 20)),
                     values,
                     set);
         }
@@ -234,7 +234,8 @@ public record NodeConfig(
                     new GroupLimits(
                             limitOrByHeap(ConfigKeys.GROUP_MAX_GROUPS, 8 << 10, 1_000_000),
                             number(ConfigKeys.GROUP_MAX_MEMBERS),
-                            limitOrByHeap(ConfigKeys.GROUP_MAX_OFFSETS, 2 << 10, 2_000_000)),
+                            limitOrByHeap(ConfigKeys.GROUP_MAX_OFFSETS, 2 << 10, 2_000_000),
+                            bytesOrShareOfHeap(ConfigKeys.GROUP_MAX_BYTES, 6, Long.MAX_VALUE)),
                     Duration.ofMinutes(number(ConfigKeys.OFFSETS_RETENTION_MINUTES)),
                     kafkaKeys.stream().collect(Collectors.toMap(key -> key, this::number)));
             // Check only if a key was set: the defaults are consistent, and the check loads Kafka's coordinator, which
@@ -254,6 +255,12 @@ public record NodeConfig(
             return number(key) > 0
                     ? number(key)
                     : (int) Math.min(max, Runtime.getRuntime().maxMemory() / heapBytesEach);
+        }
+
+        private long bytesOrShareOfHeap(String key, int divisor, long max) {
+            return longNumber(key) > 0
+                    ? longNumber(key)
+                    : Math.min(max, Runtime.getRuntime().maxMemory() / divisor);
         }
 
         private Limits limits() throws NodeStartException {

@@ -14,6 +14,9 @@ public interface LeaderQueries {
     /** Finds the offset at a position. The offset is -1 if a search by time finds no record. */
     CompletableFuture<TimedOffset> offset(PartitionId partition, OffsetPosition position);
 
-    /** Timestamp of the first record at or after the offset; -1 if there is none. */
-    CompletableFuture<Long> timestampAt(PartitionId partition, long offset);
+    /**
+     * Finds the first record at or after the offset, in the batch that holds the offset. If there is none, as in a
+     * transaction marker, the result has the offset after that batch. The timestamp is -1 if it is unknown.
+     */
+    CompletableFuture<TimedOffset> recordAt(PartitionId partition, long offset);
 }

@@ -14,15 +14,22 @@ import java.util.concurrent.TimeUnit;
  * @param requests runs request handlers and file reads
  * @param commits runs commit callbacks; a separate pool, so that requests do not delay acknowledgements
  * @param codecs validates compressed batches; a separate pool, so that decompression does not delay other requests
+ * @param bulk runs work that may cost far more than the size of its request suggests: batches that expand much, searches
+ *     by time, and requests with long lists
  * @param alarms runs timeout actions, which must not block
  */
 public record NodeThreads(
-        ExecutorService requests, ExecutorService commits, ExecutorService codecs, ScheduledThreadPoolExecutor alarms)
+        ExecutorService requests,
+        ExecutorService commits,
+        ExecutorService codecs,
+        ExecutorService bulk,
+        ScheduledThreadPoolExecutor alarms)
         implements AutoCloseable {
     private static final int MIN_REQUEST_THREADS = 4;
     private static final int MIN_COMMIT_THREADS = 2;
     /**
-     * A codec thread may hold a whole uncompressed batch. The factor limits all codec threads to a quarter of the heap.
+     * A bulk thread may hold a whole uncompressed batch. The factor limits all bulk threads to a quarter of the heap.
+     * There are as many codec threads, each of which holds a small fraction of that.
      */
     private static final long HEAP_PER_CODEC_THREAD = 4L * RecordBatch.MAX_UNCOMPRESSED_BYTES;
 
@@ -39,6 +46,7 @@ public record NodeThreads(
                 Executors.newFixedThreadPool(
                         Math.max(MIN_COMMIT_THREADS, processors), DaemonThreads.numbered("raftlog-commits")),
                 Executors.newFixedThreadPool((int) Math.max(1, codecThreads), DaemonThreads.numbered("raftlog-codecs")),
+                Executors.newFixedThreadPool((int) Math.max(1, codecThreads), DaemonThreads.numbered("raftlog-bulk")),
                 alarms);
     }
 
@@ -55,5 +63,6 @@ public record NodeThreads(
         requests.shutdown();
         commits.shutdown();
         codecs.shutdown();
+        bulk.shutdown();
     }
 }

@@ -14,6 +14,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
 
 /**
  * Proposes transaction commands to the metadata group. One entry is in flight at a time; commands that arrive meanwhile
@@ -36,12 +37,19 @@ public final class TransactionCommands {
             TransactionChange command, long coordinatorEpoch, CompletableFuture<TransactionReply> reply) {}
 
     private final MetadataGroup group;
+    private final BooleanSupplier full;
     private final long sender = ThreadLocalRandom.current().nextLong();
     private final List<Queued> queue = new ArrayList<>();
     private boolean inFlight;
     private long entries;
 
     public TransactionCommands(MetadataGroup group) {
+        this(group, () -> false);
+    }
+
+    /** @param full whether open transactions have reached their memory limit, so that no partition may be added */
+    public TransactionCommands(MetadataGroup group, BooleanSupplier full) {
+        this.full = full;
         this.group = group;
     }
 
@@ -57,6 +65,12 @@ public final class TransactionCommands {
      * @param coordinatorEpoch the epoch in which this node received the command
      */
     public CompletableFuture<TransactionReply> send(TransactionChange command, long coordinatorEpoch) {
+        if (command.getEnlist().getPartitionsCount() > 0 && full.getAsBoolean()) {
+            return CompletableFuture.completedFuture(new TransactionReply.Refused(new Refusal(
+                    ErrorCode.METADATA_UNAVAILABLE,
+                    "the partitions of open transactions take more heap than transactional.ids.max.bytes",
+                    "retry after some have ended; see them: raftlog transaction list")));
+        }
         Queued one = new Queued(command, coordinatorEpoch, new CompletableFuture<>());
         synchronized (this) {
             if (queue.size() >= MAX_QUEUED) {

@@ -37,6 +37,8 @@ public final class Transactions {
     /** The heap overhead of one transactional id, excluding its characters: the record and its map entries. */
     private static final long ID_OVERHEAD_BYTES = 250;
 
+    private static final long PARTITION_BYTES = 64;
+
     private static final TransactionReply DONE = new TransactionReply.Done();
 
     private final Map<String, Transaction> byId = new ConcurrentHashMap<>();
@@ -49,6 +51,7 @@ public final class Transactions {
     private final Set<String> unfinished = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong partitions = new AtomicLong();
 
     public Transactions(Collection<Transaction> all) {
         all.forEach(this::put);
@@ -78,6 +81,11 @@ public final class Transactions {
     /** An estimate of the heap that all ids take. */
     public long bytes() {
         return bytes.get();
+    }
+
+    /** An estimate of the heap that the partitions of unfinished transactions take. */
+    public long partitionBytes() {
+        return PARTITION_BYTES * partitions.get();
     }
 
     /** The share of one id in {@link #bytes}. */
@@ -199,13 +207,13 @@ public final class Transactions {
         if (current.phase().ending()) {
             return concurrentTransaction(current);
         }
-        Set<PartitionId> partitions = PartitionIds.fromProto(enlist.getPartitionsList());
+        Set<PartitionId> added = PartitionIds.fromProto(enlist.getPartitionsList());
         Optional<PartitionId> missing =
-                partitions.stream().filter(partition -> !exists.test(partition)).findFirst();
+                added.stream().filter(partition -> !exists.test(partition)).findFirst();
         if (missing.isPresent()) {
             return refused(ErrorCode.UNKNOWN_PARTITION, "partition " + missing.get() + " was deleted");
         }
-        put(current.with(partitions, enlist.getOffsets(), enlist.getNowMs()));
+        put(current.with(added, enlist.getOffsets(), enlist.getNowMs()));
         return DONE;
     }
 
@@ -316,6 +324,8 @@ public final class Transactions {
             unfinished.remove(next.id());
         }
         Transaction before = byId.put(next.id(), next);
+        partitions.addAndGet(next.partitions().size()
+                - (before == null ? 0 : before.partitions().size()));
         if (before == null) {
             bytes.addAndGet(bytesOf(next.id()));
         }

@@ -2,6 +2,7 @@ package io.raftlog.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.api.BatchValidation.Sender;
 import io.raftlog.model.PartitionId;
 import io.raftlog.record.BatchRules;
 import io.raftlog.record.CodecAndLevel;
@@ -30,7 +31,8 @@ class BatchValidationTest {
             Optional.of(CodecAndLevel.of(CompressionCodec.NONE)));
 
     private final Deque<Runnable> tasks = new ArrayDeque<>();
-    private final BatchValidation validation = new BatchValidation(tasks::add, VALUE_BYTES * 3 / 2);
+    private final Deque<Runnable> bulkTasks = new ArrayDeque<>();
+    private final BatchValidation validation = new BatchValidation(tasks::add, bulkTasks::add, VALUE_BYTES * 3 / 2);
     /** The timestamps of the forwarded batches, which identify them. */
     private final List<Long> forwarded = new ArrayList<>();
 
@@ -79,11 +81,36 @@ class BatchValidationTest {
         assertThat(forwarded).containsExactly(2L);
     }
 
+    @Test
+    void aBombDelaysOnlyTheLaterBatchesOfItsOwnSender() {
+        for (BatchRules rules : List.of(AS_SENT, UNCOMPRESSED)) {
+            forwarded.clear();
+            pending.forEach(result -> result.complete("appended"));
+            var builder = new RecordBatchBuilder(CompressionCodec.ZSTD, 20 * VALUE_BYTES);
+            builder.tryAppend(1, null, ByteBuffer.allocate(10 * VALUE_BYTES), List.of());
+            var attacker = new Sender(partition(0).partition(), "attacker");
+            send(attacker, builder.build(-1, (short) -1, -1), rules);
+            send(attacker, batch(2, CompressionCodec.NONE), AS_SENT);
+            send(0, 3, CompressionCodec.GZIP, AS_SENT);
+
+            runTasks();
+            assertThat(forwarded).containsExactly(3L);
+
+            bulkTasks.remove().run();
+            runTasks();
+            assertThat(forwarded).containsExactly(3L, 1L, 2L);
+        }
+    }
+
     private CompletableFuture<String> send(int partition, long timestamp, CompressionCodec codec, BatchRules rules) {
+        return send(partition(partition), batch(timestamp, codec), rules);
+    }
+
+    private CompletableFuture<String> send(Sender sender, ByteBuffer batch, BatchRules rules) {
         return validation
-                .validate(partition(partition), List.of(batch(timestamp, codec)), rules, (sent, results) -> {
+                .validate(sender, List.of(batch), rules, (sent, results) -> {
                     assertThat(results.get(0).refusal()).isEmpty();
-                    forwarded.add(timestamp);
+                    forwarded.add(RecordBatch.of(batch).maxTimestamp());
                     var result = new CompletableFuture<String>();
                     pending.add(result);
                     return List.of(result);
@@ -98,8 +125,8 @@ class BatchValidationTest {
         }
     }
 
-    private static PartitionId partition(int number) {
-        return new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), number);
+    private static Sender partition(int number) {
+        return new Sender(new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), number), "producer");
     }
 
     private static ByteBuffer batch(long timestamp, CompressionCodec codec) {

@@ -47,11 +47,11 @@ class LeaderQueryHandlerTest {
     @Test
     void anotherNodeGetsTheSameResultsAsTheLeader() throws Exception {
         LeaderQueryHandler local = startLeader();
-        long timestamp = local.timestampAt(partition, 0).get();
+        long timestamp = local.recordAt(partition, 0).get().timestamp();
 
         assertThat(timestamp).isPositive();
-        assertThat(queries.timestampAt(partition, 0)).succeedsWithin(DEADLINE).isEqualTo(timestamp);
-        assertThat(queries.timestampAt(partition, 1)).succeedsWithin(DEADLINE).isEqualTo(-1L);
+        assertThat(queries.recordAt(partition, 0)).succeedsWithin(DEADLINE).isEqualTo(new TimedOffset(0, timestamp));
+        assertThat(queries.recordAt(partition, 1)).succeedsWithin(DEADLINE).isEqualTo(new TimedOffset(1, -1));
         assertOffset(new OffsetPosition.Earliest(), new TimedOffset(0, -1));
         assertOffset(new OffsetPosition.LastStable(), new TimedOffset(1, -1));
         assertOffset(new OffsetPosition.AtTime(timestamp), new TimedOffset(0, timestamp));
@@ -93,7 +93,7 @@ class LeaderQueryHandlerTest {
                 nodeId,
                 node.metadata::image,
                 port,
-                new ListOffsetsHandler(node.routing, DEADLINE, Runnable::run),
+                new ListOffsetsHandler(node.routing, DEADLINE, Runnable::run, () -> 0),
                 node.fetch(1 << 20),
                 timer,
                 Runnable::run);

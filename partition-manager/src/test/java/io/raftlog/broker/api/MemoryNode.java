@@ -153,7 +153,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     /** Creates all handlers. {@code groups} is the coordinator of a node that does not lead the metadata group. */
     public Handlers handlers(HostedGroups groups) {
         InstantSource clock = InstantSource.system();
-        var listOffsets = new ListOffsetsHandler(routing, Duration.ofSeconds(30), Runnable::run);
+        var listOffsets = new ListOffsetsHandler(routing, Duration.ofSeconds(30), Runnable::run, () -> 0);
         var describer = new MetadataHandler("c", NODE, List.of(), Map.of(), metadata, leaders);
         var commands = new TransactionCommands(this);
         var transactions = new TransactionCoordinator(
@@ -195,7 +195,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 routing,
                 inFlight,
                 full,
-                new BatchValidation(task -> codecs.execute(task), Long.MAX_VALUE),
+                new BatchValidation(task -> codecs.execute(task), Runnable::run, Long.MAX_VALUE),
                 new PendingAppends(routing, leaders, inFlight, awaitLeader, this, Runnable::run),
                 (producerId, producerEpoch, partition) -> new RequestException(
                                 ErrorCode.INVALID_TRANSACTION_STATE, "no transaction is open", "")

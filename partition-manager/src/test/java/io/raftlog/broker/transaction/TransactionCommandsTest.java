@@ -9,11 +9,14 @@ import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.transaction.TransactionReply.Begun;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.TransactionChange;
+import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -80,6 +83,17 @@ class TransactionCommandsTest {
             assertThat(sent.get(i)).isCompletedWithValue(new Begun(i, (short) 0));
         }
         assertThat(begin(-1)).isNotDone();
+    }
+
+    @Test
+    void whileOpenTransactionsAreAtTheirLimitOnlyMorePartitionsAreRefused() {
+        var full = new TransactionCommands(group, () -> true);
+        var partitions = Set.of(new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), 0));
+
+        assertThat(full.send(TransactionChanges.enlist("t", 1, (short) 0, partitions, false, 0)))
+                .isCompletedWithValueMatching(TransactionCommandsTest::isUnavailable);
+        assertThat(full.send(TransactionChanges.decide("t", 1, (short) 0, true, 0)))
+                .isNotDone();
     }
 
     @Test

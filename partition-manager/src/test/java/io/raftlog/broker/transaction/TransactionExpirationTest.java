@@ -8,10 +8,12 @@ import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.transaction.Transactions;
 import io.raftlog.metadata.v1.TransactionChange;
+import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -88,6 +90,21 @@ class TransactionExpirationTest {
         assertThat(phase("job-2-0-0")).isEqualTo(Phase.ONGOING);
         assertThat(phase("job-2-0-1999")).isEqualTo(Phase.COMPLETE_COMMIT);
         assertThat(transactions.find("job-2-0-1")).isEmpty();
+    }
+
+    @Test
+    void thePartitionsOfATransactionCountUntilItHasEnded() {
+        var partitions = Set.of(new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), 0));
+        open("t");
+        apply(TransactionChanges.enlist("t", producers, (short) 0, partitions, false, nowMs));
+        long open = transactions.partitionBytes();
+
+        apply(TransactionChanges.decide("t", producers, (short) 0, true, nowMs));
+        apply(TransactionChanges.finished(
+                "t", transactions.find("t").orElseThrow().number(), partitions, true));
+
+        assertThat(open).isPositive();
+        assertThat(transactions.partitionBytes()).isZero();
     }
 
     private void open(String id) {

@@ -5,8 +5,8 @@ import io.raftlog.log.BatchReader;
 import io.raftlog.log.SealedSegment;
 import io.raftlog.log.Segment;
 import io.raftlog.record.CorruptBatchException;
-import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordScanner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -52,8 +52,8 @@ record KeyReader(KeyOffsets keys, AbortedRecords aborted, BatchReader batches) {
         if (batch.isControl() || aborted.contains(batch)) {
             return ALL;
         }
-        try {
-            for (Record record : batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
+        try (RecordScanner record = RecordScanner.withKeys(batch)) {
+            while (record.next()) {
                 ByteBuffer key = record.key();
                 if (key != null && record.offset() >= fromOffset && !keys.put(key, record.offset())) {
                     return record.offset();
@@ -62,7 +62,7 @@ record KeyReader(KeyOffsets keys, AbortedRecords aborted, BatchReader batches) {
             return ALL;
         } catch (CorruptBatchException undecodable) {
             // The CRC is valid, so this is not disk damage: the producer sent an undecodable batch. The batch is kept,
-            // and its keys supersede no earlier record.
+            // and the keys after the fault supersede no earlier record.
             return ALL;
         }
     }

@@ -33,10 +33,6 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
      * files.
      */
     private static final long MAX_UNREPLICATED_BYTES = 32 << 20;
-    /**
-     * The number of applied entries between two attempts to release cached data, while the cache is below its limit.
-     */
-    private static final int RELEASE_INTERVAL = 8;
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
@@ -155,8 +151,9 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
 
     @Override
     void applied(long index) {
-        if (index % RELEASE_INTERVAL == 0 || recent.isBeyondLimit()) {
+        if (!recent.isEmpty()) {
             recent.release(sentToAll(index));
+            recent.detach(index);
         }
     }
 

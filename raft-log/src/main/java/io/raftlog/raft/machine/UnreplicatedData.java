@@ -3,6 +3,7 @@ package io.raftlog.raft.machine;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,9 @@ final class UnreplicatedData {
     private long onDisk = -1;
 
     private long truncations;
+
+    /** The last index whose data no longer shares the array of its request. Guarded by this. */
+    private long copied = -1;
 
     /**
      * @param totalBytes bytes kept by all groups of this node
@@ -86,10 +90,24 @@ final class UnreplicatedData {
         }
     }
 
+    /**
+     * Copies the data of applied entries that still wait for a slow follower. Their requests are answered and no longer
+     * counted, but a small batch would retain the whole array of its request.
+     */
+    synchronized void detach(long applied) {
+        if (applied > copied) {
+            byIndex.subMap(copied, false, applied, true)
+                    .forEach((index, data) ->
+                            byIndex.replace(index, data, UnsafeByteOperations.unsafeWrap(data.toByteArray())));
+            copied = applied;
+        }
+    }
+
     /** Drops the data of truncated entries, from {@code index} on, inclusive. */
     synchronized void truncate(long index) {
         truncations++;
         onDisk = Math.min(onDisk, index - 1);
+
         byIndex.tailMap(index, true).keySet().forEach(this::remove);
     }
 

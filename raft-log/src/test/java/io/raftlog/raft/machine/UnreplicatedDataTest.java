@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.junit.jupiter.api.Test;
 
 class UnreplicatedDataTest {
@@ -21,6 +22,20 @@ class UnreplicatedDataTest {
         data.release(2);
 
         assertThat(held()).containsExactly(3, 4);
+    }
+
+    @Test
+    void anEntryThatWaitsForAFollowerDoesNotRetainTheArrayOfItsRequest() {
+        byte[] request = new byte[1_000];
+        data.put(1, UnsafeByteOperations.unsafeWrap(request, 0, 10));
+
+        data.flushed(1, data.truncations());
+        data.release(0);
+        data.detach(1);
+        request[0] = 1;
+
+        assertThat(TEN_BYTES.equals(data.get(1))).as("unchanged").isTrue();
+        assertThat(totalBytes).hasValue(10);
     }
 
     @Test

@@ -21,7 +21,22 @@
   matches:
     - {api: '.*', field: '(.*\.)?(errorMessage|batchIndexErrorMessage)'}
 
+- subject: lists in a request
+  kafka: accepts a million entries in each list, and answers every repetition of a group, a config resource, a transactional id or a partition's offset or producers
+  raftlog: closes the connection above 100,000 entries in a request or 32,768 in one list, and if a response would exceed a sixteenth of the heap. It answers only the first few repetitions, and describes the configs of at most 2,000 groups at a time
+  reason: a small request must not exhaust the heap ([design](design/budgets.md#requests-that-have-arrived))
+
+- subject: regular expressions
+  kafka: compiles any pattern
+  raftlog: returns `INVALID_REGULAR_EXPRESSION` above 4,096 characters or 5,000 instructions, for a pattern that ignores case and is not ASCII, and if `ListTransactions` could take seconds to match it
+  reason: a pattern of 23 characters can compile to a billion instructions
+
 # Record batches
+
+- subject: invalid records in the response to a refused batch
+  kafka: lists all
+  raftlog: lists 16, and one more for each 64 bytes of the batch, up to 10,000
+  reason: a response must not take much more memory than its request
 
 - subject: maximum batch size
   kafka: is `max.message.bytes`, with no limit before compression
@@ -300,6 +315,11 @@
   raftlog: "`group.max.groups`, `group.max.offsets`, `group.max.members`. With 4 GiB of heap they are half a million, two million and 100,000. Exceeding one of the first two returns `POLICY_VIOLATION`, unless an idle group can be evicted"
   reason: all of them are in memory
 
+- subject: memory of groups
+  kafka: has no limit
+  raftlog: returns `POLICY_VIOLATION` for new groups and members above `group.max.bytes`, a sixth of the heap, and for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks
+  reason: members choose the size of their subscriptions and metadata
+
 - subject: "`group.initial.rebalance.delay.ms`, `consumer.assignment.interval.ms`"
   kafka: 3000 and 1000 by default
   raftlog: 500 and 0 by default
@@ -326,12 +346,12 @@
 
 - subject: unused transactional ids
   kafka: keeps all for seven days
-  raftlog: keeps them as long, up to `transactional.ids.max.bytes`, which is about 220,000 ids by default. Above that, the oldest ids of the Flink job with the most ids are evicted
+  raftlog: keeps them as long, up to `transactional.ids.max.bytes`, which is about 220,000 ids by default, and fewer with less than 1 GiB of heap. Above that, the oldest ids of the Flink job with the most ids are evicted
   reason: every node has them in its heap ([design](design/transactions.md#expiration))
 
 - subject: producers of a partition
   kafka: tracks any number, each for a day
-  raftlog: tracks up to `partition.max.producers`, 250,000 by default, and rejects further producers. Above 8,192, idle producers expire after 15 minutes
+  raftlog: tracks up to `partition.max.producers`, 250,000 by default, and rejects further producers. The limit is lower while the producers of all partitions take a sixth of the heap. Above 8,192, idle producers expire after 15 minutes
   reason: they are in the heap and in each checkpoint ([design](design/write-path.md#producer-state))
 
 - subject: an unknown producer whose batch has a sequence above 0

@@ -120,6 +120,13 @@ final class CoordinatorRefusals {
         return limitExceeded(groupId, limits.offsets() + " committed offsets", "group.max.offsets");
     }
 
+    static Refusal tooManyBytes(GroupLimits limits) {
+        return new Refusal(
+                ErrorCode.LIMIT_EXCEEDED,
+                "consumer groups have reached the cluster's limit of " + limits.bytes() + " bytes of heap",
+                "delete unused groups: raftlog group list, raftlog group delete GROUP; or raise group.max.bytes on every node");
+    }
+
     private static Refusal limitExceeded(String groupId, String limit, String key) {
         return new Refusal(
                 ErrorCode.LIMIT_EXCEEDED,

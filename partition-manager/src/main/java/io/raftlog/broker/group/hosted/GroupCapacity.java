@@ -2,7 +2,11 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.config.GroupLimits;
 import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.time.Instant;
@@ -12,7 +16,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
@@ -30,6 +36,9 @@ import org.slf4j.LoggerFactory;
  * <p>An operation is admitted as soon as enough groups can be evicted. The eviction runs afterwards as a separate
  * operation, so that its records do not count against the batch size limit of the admitted operation.
  *
+ * <p>The heap that groups take has a limit as well. At that limit no group or member is added. Existing ones may grow
+ * by another quarter, so that they can still rebalance.
+ *
  * <p>Confined to the coordinator's thread.
  */
 final class GroupCapacity {
@@ -38,7 +47,23 @@ final class GroupCapacity {
     /** An eviction frees an additional 1% of the limit, so that the scan over all groups runs less often. */
     private static final int HEADROOM_DIVISOR = 100;
 
+    /** The interval at which classic members are counted, and idle groups evicted, while memory is scarce. */
+    private static final long RECOUNT_INTERVAL_MS = 1_000;
+
+    /** A classic member may always rejoin or sync with this much, which at most doubles its cost. */
+    private static final long SMALL_REQUEST_BYTES = 2L * LibraryGroups.MEMBER_BYTES;
+
+    /** A larger protocol can never be stored, and the Kafka library parses it without a limit. */
+    private static final int MAX_PROTOCOL_BYTES = 1 << 20;
+
+    /** An assignment of more tasks could not be stored. */
+    private static final int MAX_STREAMS_TASKS = 100_000;
+
+    /** The backoff after a search without a result is a millisecond for this many groups. */
+    private static final int GROUPS_PER_BACKOFF_MS = 50;
+
     private final GroupCoordinatorShard library;
+    private final LibraryGroups libraryGroups;
     private final GroupIndex index;
     private final GroupSettings settings;
     private final GroupLimits limits;
@@ -46,11 +71,15 @@ final class GroupCapacity {
     private final Time time;
     private final Supplier<Set<String>> inTransactions;
 
-    /**
-     * An upper bound on the number of groups. The exact number is expensive, because it requires listing all groups.
-     */
-    private int groupsUpperBound = Integer.MAX_VALUE;
+    private long nextSearchMs = Long.MIN_VALUE;
 
+    /** The heap of classic members at the last count. */
+    private long countedBytes;
+
+    /** The heap that classic members may have added since the last count. */
+    private long uncountedBytes;
+
+    private long nextCountMs = Long.MIN_VALUE;
     private long nextWarningMs = Long.MIN_VALUE;
 
     /**
@@ -65,6 +94,7 @@ final class GroupCapacity {
             Time time,
             Supplier<Set<String>> inTransactions) {
         this.library = library;
+        this.libraryGroups = new LibraryGroups(library);
         this.index = index;
         this.settings = settings;
         this.limits = settings.limits();
@@ -78,24 +108,124 @@ final class GroupCapacity {
      * operation that may create the group.
      */
     void requireRoomForGroup(String groupId) {
-        if (index.exists(groupId)) {
+        if (index.exists(groupId) || libraryGroups.exists(groupId)) {
             return;
         }
-        if (groupsUpperBound >= limits.groups()) {
-            List<ListedGroup> all = list();
-            groupsUpperBound = all.size();
-            if (all.stream().anyMatch(group -> group.groupId().equals(groupId))) {
-                return;
+        requireBytes(1, limits.bytes());
+        int excess = libraryGroups.count() + 1 - limits.groups();
+        if (excess > 0) {
+            if (evictableForRequest().size() < excess) {
+                throw refuse(CoordinatorRefusals.tooManyGroups(groupId, limits));
             }
-            int excess = all.size() + 1 - limits.groups();
-            if (excess > 0) {
-                if (evictable(all).size() < excess) {
-                    throw refuse(CoordinatorRefusals.tooManyGroups(groupId, limits));
-                }
-                scheduleEviction();
+            scheduleEviction();
+        }
+    }
+
+    /** A search visits every group, so after a search without a result, refused requests do not repeat it at once. */
+    private List<String> evictableForRequest() {
+        if (time.hiResClockMs() < nextSearchMs) {
+            return List.of();
+        }
+        List<String> evictable = evictable(list());
+        if (evictable.isEmpty()) {
+            nextSearchMs = time.hiResClockMs() + libraryGroups.count() / GROUPS_PER_BACKOFF_MS;
+        }
+        return evictable;
+    }
+
+    /** Throws {@link RequestException} unless there is room for a member of a consumer group or a streams group. */
+    void requireRoomForMember(MemberKey member) {
+        if (!index.members(member.groupId()).containsKey(member.memberId())) {
+            requireBytes(1, limits.bytes());
+        }
+    }
+
+    /** Throws {@link RequestException} unless there is room for a classic member to join or rejoin. */
+    void requireRoomForJoin(String clientId, JoinGroupRequestData request) {
+        if (request.protocols().stream().anyMatch(protocol -> protocol.metadata().length > MAX_PROTOCOL_BYTES)) {
+            throw refuse(new Refusal(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "a member of group \"" + Names.printable(request.groupId()) + "\" has more than "
+                            + MAX_PROTOCOL_BYTES + " bytes of metadata",
+                    "subscribe to fewer topics"));
+        }
+        countClassicMembers();
+        long bytes = libraryGroups.bytesOfJoin(clientId, request);
+        if (request.memberId().isEmpty()) {
+            requireBytes(bytes, limits.bytes());
+        } else {
+            requireRoomToGrow(bytes);
+        }
+        uncountedBytes += bytes;
+    }
+
+    /** Throws {@link RequestException} unless existing groups may grow by this much. A small request always may. */
+    void requireRoomToGrow(long bytes) {
+        if (bytes > SMALL_REQUEST_BYTES) {
+            requireBytes(bytes, hardLimit());
+        }
+    }
+
+    /** Throws {@link RequestException} unless there is room for offsets in an open transaction. */
+    void requireRoomForPendingOffsets() {
+        requireBytes(1, hardLimit());
+    }
+
+    /**
+     * Throws {@link RequestException} unless there is room for the records of an operation. A result that the Kafka
+     * library has applied in place cannot be refused, so its request is checked instead.
+     */
+    void requireRoomFor(CoordinatorResult<?, CoordinatorRecord> result) {
+        if (result.replayRecords() && !result.records().isEmpty() && isScarce()) {
+            long growth = index.costs().growth(result.records());
+            if (growth > 0) {
+                requireBytes(growth, hardLimit());
             }
         }
-        groupsUpperBound++;
+    }
+
+    /** Throws {@link RequestException} if a streams group would have too many tasks. A member may always leave. */
+    void requireRoomForTasks(StreamsGroupHeartbeatRequestData request, MetadataImage image) {
+        long tasks = request.memberEpoch() < 0 ? 0 : libraryGroups.tasks(request, image);
+        if (tasks > MAX_STREAMS_TASKS) {
+            throw refuse(new Refusal(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "the topology of group \"" + Names.printable(request.groupId()) + "\" has " + tasks
+                            + " tasks, more than " + MAX_STREAMS_TASKS,
+                    "split the application"));
+        }
+    }
+
+    private void requireBytes(long bytes, long limit) {
+        if (usedBytes() + bytes > limit || isScarce()) {
+            countClassicMembers();
+            timer.scheduleIfAbsent("evict-for-memory", RECOUNT_INTERVAL_MS, TimeUnit.MILLISECONDS, true, this::evict);
+        }
+        if (usedBytes() + bytes > limit) {
+            throw refuse(CoordinatorRefusals.tooManyBytes(limits));
+        }
+    }
+
+    /** Replaces the upper bound with a count, if the bound is old or has grown. Counting visits every group. */
+    private void countClassicMembers() {
+        if (time.hiResClockMs() >= nextCountMs || uncountedBytes > limits.bytes() / HEADROOM_DIVISOR) {
+            nextCountMs = time.hiResClockMs() + RECOUNT_INTERVAL_MS;
+            countedBytes = libraryGroups.bytesOfClassicMembers();
+            uncountedBytes = 0;
+        }
+    }
+
+    private long usedBytes() {
+        return index.costs().bytes() + countedBytes + uncountedBytes;
+    }
+
+    private long hardLimit() {
+        return limits.bytes() + limits.bytes() / 4;
+    }
+
+    /** Eviction starts at 90% of the limit, so that idle groups go before anything is refused. */
+    private boolean isScarce() {
+        return usedBytes() > limits.bytes() / 10 * 9;
     }
 
     /** Throws {@link RequestException} unless there is room for this many new offsets. */
@@ -112,7 +242,7 @@ final class GroupCapacity {
     long roomForOffsets(String groupId, long wanted) {
         long free = (long) limits.offsets() - index.offsetCount();
         if (wanted > 0 && wanted > free) {
-            free += evictable(list()).stream()
+            free += evictableForRequest().stream()
                     .filter(other -> !other.equals(groupId))
                     .mapToLong(index::offsetCount)
                     .sum();
@@ -139,7 +269,7 @@ final class GroupCapacity {
 
     private CoordinatorResult<Void, CoordinatorRecord> evict() {
         List<ListedGroup> all = list();
-        long groups = excess(all.size(), limits.groups());
+        long groups = Math.max(excess(all.size(), limits.groups()), isScarce() ? 1 + all.size() / HEADROOM_DIVISOR : 0);
         long offsets = excess(index.offsetCount(), limits.offsets());
         List<String> evicted = new ArrayList<>();
         for (String groupId : evictable(all)) {
@@ -148,7 +278,7 @@ final class GroupCapacity {
             }
             LOG.warn(
                     "evicting group \"{}\" and its offsets, unused since {}; to keep more groups,"
-                            + " raise group.max.groups and group.max.offsets",
+                            + " raise group.max.groups, group.max.offsets and group.max.bytes",
                     groupId,
                     Instant.ofEpochMilli(index.lastUsedMs(groupId)));
             evicted.add(groupId);

@@ -2,6 +2,7 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.group.Assignments;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
+import io.raftlog.broker.runtime.Protos;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.v1.AssignedTopic;
@@ -10,6 +11,7 @@ import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.GroupMember;
 import io.raftlog.protocol.v1.GroupState;
 import io.raftlog.protocol.v1.ListedGroup;
+import io.raftlog.protocol.v1.MemberProgress;
 import io.raftlog.protocol.v1.Subscription;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -49,7 +51,7 @@ final class GroupDescriber {
     /** The Kafka library has only this assignor for streams groups. */
     private static final String STREAMS_ASSIGNOR = "sticky";
 
-    private record LastHeartbeat(long atMs, GroupHeartbeatRequest request) {}
+    private record LastHeartbeat(long atMs, List<MemberProgress> progress, long idleMs, long progressTimeoutMs) {}
 
     private final GroupCoordinatorShard library;
     private final GroupIndex index;
@@ -74,10 +76,18 @@ final class GroupDescriber {
     }
 
     void onHeartbeat(MemberKey member, GroupHeartbeatRequest request) {
-        // Drop the subscription and the owned partitions: they can be large, and the Kafka library already stores them.
-        GroupHeartbeatRequest retained =
-                request.toBuilder().clearSubscription().clearOwned().build();
-        heartbeats.put(member, new LastHeartbeat(time.hiResClockMs(), retained));
+        // Copy the known fields, and no more entries than the member has partitions: a request can be large.
+        List<MemberProgress> progress = request.getProgressList().stream()
+                .limit(Math.max(1, index.owned(member).size()))
+                .map(sent -> MemberProgress.newBuilder()
+                        .setPartition(Protos.partitionId(Protos.partitionId(sent.getPartition())))
+                        .setInFlightOffset(sent.getInFlightOffset())
+                        .setInFlightMs(sent.getInFlightMs())
+                        .build())
+                .toList();
+        heartbeats.put(
+                member,
+                new LastHeartbeat(time.hiResClockMs(), progress, request.getIdleMs(), request.getProgressTimeoutMs()));
     }
 
     void onMemberRemoved(MemberKey member) {
@@ -146,9 +156,9 @@ final class GroupDescriber {
         LastHeartbeat last = heartbeats.get(new MemberKey(groupId, member.memberId()));
         if (last != null) {
             result.setHeartbeatAgeMs(Math.max(0, time.hiResClockMs() - last.atMs()))
-                    .addAllProgress(last.request().getProgressList())
-                    .setIdleMs(last.request().getIdleMs())
-                    .setProgressTimeoutMs(last.request().getProgressTimeoutMs());
+                    .addAllProgress(last.progress())
+                    .setIdleMs(last.idleMs())
+                    .setProgressTimeoutMs(last.progressTimeoutMs());
         }
         return result.build();
     }

@@ -59,17 +59,18 @@ final class GroupIndex {
     record Member(String instanceId, String clientId) {}
 
     private final HeartbeatWaiters waiters;
+    private final RecordCosts costs;
     private final TimelineHashMap<String, Integer> epochs;
     private final TimelineHashMap<String, Integer> targetEpochs;
-    private final GroupMaps<String, Member> members;
+    private final GroupMaps<String, String, Member> members;
     private final TimelineHashMap<MemberKey, Integer> memberEpochs;
     private final TimelineHashMap<MemberKey, Set<PartitionId>> assigned;
     private final TimelineHashMap<MemberKey, Set<PartitionId>> owned;
     private final TimelineHashMap<MemberKey, Set<PartitionId>> targets;
     private final TimelineHashSet<MemberKey> waiting;
-    private final GroupMaps<NoteKey, byte[]> notes;
+    private final GroupMaps<String, NoteKey, byte[]> notes;
     /** The topic id of each committed offset. The name is not enough, because a topic may be recreated. */
-    private final GroupMaps<OffsetKey, UUID> offsets;
+    private final GroupMaps<String, OffsetKey, UUID> offsets;
 
     private final TimelineInteger offsetCount;
     private final TimelineHashMap<String, Long> lastUsedMs;
@@ -78,6 +79,7 @@ final class GroupIndex {
     GroupIndex(SnapshotRegistry registry, HeartbeatWaiters waiters) {
 
         this.waiters = waiters;
+        costs = new RecordCosts(registry);
         epochs = new TimelineHashMap<>(registry, 0);
         targetEpochs = new TimelineHashMap<>(registry, 0);
         members = new GroupMaps<>(registry);
@@ -90,6 +92,10 @@ final class GroupIndex {
         offsets = new GroupMaps<>(registry);
         offsetCount = new TimelineInteger(registry);
         lastUsedMs = new TimelineHashMap<>(registry, 0);
+    }
+
+    RecordCosts costs() {
+        return costs;
     }
 
     /** Whether the group exists, even if it only has offsets. */
@@ -247,6 +253,7 @@ final class GroupIndex {
     }
 
     void replayNote(CoordinatorRecord record) {
+        costs.replay(record);
         NoteKey key = GroupNote.keyOf(record);
         Optional<byte[]> value = GroupNote.valueOf(record);
         if (value.isPresent()) {
@@ -262,6 +269,7 @@ final class GroupIndex {
     }
 
     void replay(CoordinatorRecord record) {
+        costs.replay(record);
         ApiMessage key = record.key();
         Message value = record.value() == null ? null : record.value().message();
         if (key instanceof ConsumerGroupMetadataKey group) {

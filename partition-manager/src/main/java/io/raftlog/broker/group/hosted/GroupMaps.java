@@ -6,13 +6,13 @@ import org.apache.kafka.timeline.SnapshotRegistry;
 import org.apache.kafka.timeline.TimelineHashMap;
 
 /**
- * A map for each group that has entries. It is rolled back together with the Kafka library's state if a write fails.
+ * A map for each group, or producer, that has entries. It is rolled back together with the Kafka library's state if a write fails.
  *
  * <p>Confined to the coordinator's thread.
  */
-final class GroupMaps<K, V> {
+final class GroupMaps<G, K, V> {
     private final SnapshotRegistry registry;
-    private final TimelineHashMap<String, TimelineHashMap<K, V>> maps;
+    private final TimelineHashMap<G, TimelineHashMap<K, V>> maps;
 
     GroupMaps(SnapshotRegistry registry) {
         this.registry = registry;
@@ -20,16 +20,16 @@ final class GroupMaps<K, V> {
     }
 
     /** The groups that have entries. */
-    Set<String> groups() {
+    Set<G> groups() {
         return maps.keySet();
     }
 
-    Map<K, V> of(String groupId) {
+    Map<K, V> of(G groupId) {
         TimelineHashMap<K, V> entries = maps.get(groupId);
         return entries == null ? Map.of() : entries;
     }
 
-    void put(String groupId, K key, V value) {
+    void put(G groupId, K key, V value) {
         TimelineHashMap<K, V> entries = maps.get(groupId);
         if (entries == null) {
             entries = new TimelineHashMap<>(registry, 0);
@@ -38,7 +38,7 @@ final class GroupMaps<K, V> {
         entries.put(key, value);
     }
 
-    void remove(String groupId, K key) {
+    void remove(G groupId, K key) {
         TimelineHashMap<K, V> entries = maps.get(groupId);
         if (entries != null) {
             entries.remove(key);

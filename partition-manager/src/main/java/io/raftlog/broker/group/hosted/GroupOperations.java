@@ -108,6 +108,10 @@ final class GroupOperations {
         return library;
     }
 
+    GroupCapacity capacity() {
+        return capacity;
+    }
+
     /**
      * Applies a request from a Kafka client, enforces the group and offset limits, and adds raftlog's notes.
      *
@@ -152,7 +156,9 @@ final class GroupOperations {
         String groupId = request.getGroupId();
         var member =
                 new MemberKey(groupId, ByteStrings.uuid(request.getMemberId()).toString());
+        HeartbeatValidator.validatePattern(request.getSubscription().getPattern());
         if (request.getMemberEpoch() == GroupCoordinator.JOIN_EPOCH) {
+            capacity.requireRoomForMember(member);
             capacity.requireRoomForGroup(groupId);
         }
         boolean expelled = exceedsProgressTimeout(request, member);
@@ -292,6 +298,7 @@ final class GroupOperations {
      */
     CoordinatorResult<TxnOffsetCommitResponseData, CoordinatorRecord> commitInTransaction(
             AuthorizableRequestContext context, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
+        capacity.requireRoomForPendingOffsets();
         capacity.requireRoomForGroup(request.groupId());
         var result = library.commitTransactionalOffset(context, request);
         requireRoomForOffsets(request.groupId(), result.records());

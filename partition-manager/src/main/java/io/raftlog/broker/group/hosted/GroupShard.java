@@ -2,9 +2,7 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.metadata.MetadataImage;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -31,7 +29,6 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 import org.apache.kafka.timeline.SnapshotRegistry;
-import org.apache.kafka.timeline.TimelineHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +49,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     private final SdkSessions sessions;
     private final GroupCapacity capacity;
     /** The records of open transactions, by producer id. They are added to the index when their transaction commits. */
-    private final TimelineHashMap<Long, List<CoordinatorRecord>> pending;
+    private final GroupMaps<Long, ApiMessage, CoordinatorRecord> pending;
 
     private MetadataImage topics;
 
@@ -60,7 +57,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         SnapshotRegistry registry = Objects.requireNonNull(builder.registry);
         Time time = Objects.requireNonNull(builder.time);
         topics = builder.topics;
-        pending = new TimelineHashMap<>(registry, 0);
+        pending = new GroupMaps<>(registry);
         index = new GroupIndex(registry, builder.waiters);
         deletedNotes = new DeletedGroupNotes(index);
         sessions = new SdkSessions(registry, builder.overrides);
@@ -83,7 +80,9 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     /** Runs an operation, and deletes the notes of the groups that it deletes. */
     <T> CoordinatorResult<T, CoordinatorRecord> write(
             Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
-        return deletedNotes.clear(operation.apply(operations));
+        var result = deletedNotes.clear(operation.apply(operations));
+        capacity.requireRoomFor(result);
+        return result;
     }
 
     @Override
@@ -135,9 +134,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                     Optional.ofNullable(GroupIndex.memberOf(record)).ifPresent(operations.describer()::onMemberRemoved);
                 }
             } else {
-                List<CoordinatorRecord> records = new ArrayList<>(pending.getOrDefault(producerId, List.of()));
-                records.add(record);
-                pending.put(producerId, records);
+                pending.put(producerId, record.key(), record);
+                index.costs().addPending(producerId, record);
             }
         }
     }
@@ -147,24 +145,25 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
      * library does the same.
      */
     private void removePending(CoordinatorRecord removed) {
-        Map.copyOf(pending)
-                .forEach((producer, records) -> pending.put(
-                        producer,
-                        records.stream()
-                                .filter(record -> !record.key().equals(removed.key()))
-                                .toList()));
+        List.copyOf(pending.groups()).forEach(producerId -> removePending(producerId, removed.key()));
+    }
+
+    private void removePending(long producerId, ApiMessage key) {
+        pending.remove(producerId, key);
+        index.costs().removePending(producerId, key);
     }
 
     @Override
     public void replayEndTransactionMarker(long producerId, short producerEpoch, TransactionResult result) {
         library.replayEndTransactionMarker(producerId, producerEpoch, result);
-        List<CoordinatorRecord> records = pending.remove(producerId);
-        if (records == null) {
+        List<CoordinatorRecord> records = List.copyOf(pending.of(producerId).values());
+        if (records.isEmpty()) {
             return;
         }
         Set<UUID> deleted = topics.deletedTopics();
         for (CoordinatorRecord record : records) {
             OffsetCommitKey key = (OffsetCommitKey) record.key();
+            removePending(producerId, key);
             UUID topicId = TopicsImage.uuid(((OffsetCommitValue) record.value().message()).topicId());
             // The offset of a deleted topic must not replace the offset of a newer topic with the same name.
             if (result == TransactionResult.COMMIT
@@ -185,9 +184,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     }
 
     private Set<ApiMessage> pendingKeys() {
-        return pending.values().stream()
-                .flatMap(List::stream)
-                .map(CoordinatorRecord::key)
+        return pending.groups().stream()
+                .flatMap(producerId -> pending.of(producerId).keySet().stream())
                 .collect(Collectors.toSet());
     }
 

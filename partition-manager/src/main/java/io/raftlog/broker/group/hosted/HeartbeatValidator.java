@@ -4,9 +4,12 @@ import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.CON
 import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.JOIN_GROUP_MEMBER_EPOCH;
 import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
 
+import com.google.re2j.PatternSyntaxException;
+import io.raftlog.broker.runtime.Patterns;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.StreamsInvalidTopologyException;
 import org.apache.kafka.common.errors.UnsupportedAssignorException;
@@ -26,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class HeartbeatValidator {
     private static final int NO_REBALANCE_TIMEOUT = -1;
+
+    /** The Kafka library derives partition counts in cubic time. */
+    private static final int MAX_SUBTOPOLOGIES = 1_000;
 
     private HeartbeatValidator() {}
 
@@ -52,11 +58,24 @@ final class HeartbeatValidator {
             throw new UnsupportedAssignorException("ServerAssignor " + request.serverAssignor()
                     + " is not supported: choose one of " + String.join(", ", assignors));
         }
+        validatePattern(request.subscribedTopicRegex());
+    }
+
+    /** Refuses a pattern that would cost too much when the Kafka library compiles it. */
+    static void validatePattern(@Nullable String pattern) {
+        try {
+            Patterns.check(Objects.requireNonNullElse(pattern, ""));
+        } catch (PatternSyntaxException e) {
+            throw new InvalidRegularExpression("the subscription's pattern is refused: " + e.getDescription());
+        }
     }
 
     static void validate(StreamsGroupHeartbeatRequestData request) {
         List<Subtopology> subtopologies =
                 request.topology() == null ? List.of() : request.topology().subtopologies();
+        require(
+                subtopologies.size() <= MAX_SUBTOPOLOGIES,
+                "a topology has at most " + MAX_SUBTOPOLOGIES + " subtopologies: split it");
         subtopologies.stream().flatMap(HeartbeatValidator::topics).forEach(HeartbeatValidator::validateTopic);
         requireSupported(request, subtopologies);
         requireNotBlank(request.memberId(), "member id");

@@ -8,6 +8,7 @@ import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
+import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.runtime.StatusNotice;
@@ -60,6 +61,7 @@ import org.slf4j.LoggerFactory;
 public final class HostedGroups implements GroupCoordinator, MetadataLeadership, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);
     private static final int MAX_IN_FLIGHT = 20_000;
+    private static final int MAX_QUEUED_SCANS = 2_000;
 
     private final GroupSettings settings;
     private final LatestMetadata images;
@@ -67,6 +69,8 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     private final Executor callbacks;
     private final Runnable onClose;
     private final AtomicInteger inFlight = new AtomicInteger();
+    private final AtomicInteger queuedScans = new AtomicInteger();
+    private final KeyedExecutor scans;
 
     HostedGroups(
             GroupSettings settings,
@@ -80,6 +84,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         this.images = images;
         this.lifecycle = new CoordinatorLifecycle(settings, images, threads, lifecycleExecutor, timer);
         this.callbacks = callbacks;
+        this.scans = new KeyedExecutor(callbacks);
         this.onClose = onClose;
     }
 
@@ -199,7 +204,11 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
 
     @Override
     public CompletableFuture<List<ListedGroup>> list() {
-        return read("", "list", (operations, end) -> operations.describer().list(end));
+        return translate(
+                "",
+                () -> false,
+                scan(epoch -> epoch.read(
+                        "list", (operations, end) -> operations.describer().list(end))));
     }
 
     @Override
@@ -274,7 +283,21 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         } catch (RuntimeException e) {
             result = CompletableFuture.failedFuture(e);
         }
-        return result.whenComplete((response, failure) -> inFlight.decrementAndGet());
+        // A cancelled stage would skip its action, so callers get a copy.
+        return result.whenComplete((response, failure) -> inFlight.decrementAndGet())
+                .copy();
+    }
+
+    /**
+     * Like {@link #submit}, for a task that may visit all groups. Such tasks run one at a time, so that a heartbeat
+     * waits for at most one of them.
+     */
+    <T> CompletableFuture<T> scan(Function<CoordinatorEpoch, CompletableFuture<T>> task) {
+        CompletableFuture<T> result = queuedScans.incrementAndGet() > MAX_QUEUED_SCANS
+                ? CompletableFuture.failedFuture(Errors.COORDINATOR_NOT_AVAILABLE.exception())
+                : scans.submit(this, () -> submit(task));
+        return result.whenComplete((response, failure) -> queuedScans.decrementAndGet())
+                .copy();
     }
 
     private RuntimeException notCoordinator() {

@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.transaction.TransactionalProducer;
@@ -119,12 +120,14 @@ public final class KafkaGroups {
                     new JoinGroupResponseData().setMemberId(request.memberId()).setErrorCode(invalid.code()));
         }
         CompletableFuture<JoinGroupResponseData> joined = new CompletableFuture<>();
-        write(
-                        "join",
-                        request.groupId(),
-                        true,
-                        new Trigger(RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED, request.memberId()),
-                        library -> library.classicGroupJoin(context, request, joined))
+        submit("join", operations -> {
+                    operations.capacity().requireRoomForJoin(context.clientId(), request);
+                    return operations.applyKafkaRequest(
+                            request.groupId(),
+                            true,
+                            new Trigger(RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED, request.memberId()),
+                            library -> library.classicGroupJoin(context, request, joined));
+                })
                 .exceptionally(failure -> {
                     joined.complete(new JoinGroupResponseData()
                             .setErrorCode(error(failure).code()));
@@ -145,7 +148,19 @@ public final class KafkaGroups {
 
     public CompletableFuture<SyncGroupResponseData> sync(RequestContext context, SyncGroupRequestData request) {
         CompletableFuture<SyncGroupResponseData> synced = new CompletableFuture<>();
-        write("sync", request.groupId(), Trigger.TOPICS, library -> library.classicGroupSync(context, request, synced))
+        long bytes = request.assignments().stream()
+                .mapToLong(member -> member.assignment().length)
+                .sum();
+        withGroupId(
+                        request.groupId(),
+                        () -> submit("sync", operations -> {
+                            operations.capacity().requireRoomToGrow(bytes);
+                            return operations.applyKafkaRequest(
+                                    request.groupId(),
+                                    false,
+                                    Trigger.TOPICS,
+                                    library -> library.classicGroupSync(context, request, synced));
+                        }))
                 .exceptionally(failure -> {
                     synced.complete(new SyncGroupResponseData()
                             .setErrorCode(error(failure).code()));
@@ -198,6 +213,7 @@ public final class KafkaGroups {
                         request.memberId(),
                         request.memberEpoch(),
                         () -> HeartbeatValidator.validate(request, context.apiVersion(), assignors),
+                        capacity -> {},
                         library -> library.consumerGroupHeartbeat(context, request))
                 .exceptionally(failure -> {
                     ApiError error = apiError(failure);
@@ -218,6 +234,7 @@ public final class KafkaGroups {
                         request.memberId(),
                         request.memberEpoch(),
                         () -> HeartbeatValidator.validate(request),
+                        capacity -> capacity.requireRoomForTasks(request, images.latest()),
                         library -> library.streamsGroupHeartbeat(context, request))
                 .exceptionally(failure -> {
                     ApiError error = apiError(failure);
@@ -229,7 +246,12 @@ public final class KafkaGroups {
     }
 
     private <T> CompletableFuture<T> memberHeartbeat(
-            String groupId, String memberId, int memberEpoch, Runnable validation, ShardWrite<T> heartbeat) {
+            String groupId,
+            String memberId,
+            int memberEpoch,
+            Runnable validation,
+            Consumer<GroupCapacity> admission,
+            ShardWrite<T> heartbeat) {
         try {
             validation.run();
         } catch (KafkaException invalid) {
@@ -243,6 +265,10 @@ public final class KafkaGroups {
                         : RebalanceCause.REBALANCE_CAUSE_SUBSCRIPTION_CHANGED;
         var changed = new AtomicBoolean();
         return submit("member-heartbeat", operations -> {
+                    if (joins) {
+                        operations.capacity().requireRoomForMember(new MemberKey(groupId, memberId));
+                    }
+                    admission.accept(operations.capacity());
                     var result = operations.applyKafkaRequest(groupId, joins, new Trigger(cause, memberId), heartbeat);
                     changed.set(!result.records().isEmpty());
                     return result;
@@ -452,7 +478,7 @@ public final class KafkaGroups {
 
     /** A node that is not the coordinator returns an empty list: clients query all nodes and merge the responses. */
     public CompletableFuture<ListGroupsResponseData> list(ListGroupsRequestData request) {
-        return read(
+        return scan(
                         "list",
                         operations -> operations
                                 .library()
@@ -467,7 +493,7 @@ public final class KafkaGroups {
 
     public CompletableFuture<List<DescribeGroupsResponseData.DescribedGroup>> describe(
             RequestContext context, List<String> groupIds) {
-        return read("describe", operations -> operations.library().describeGroups(context, groupIds, Long.MAX_VALUE))
+        return scan("describe", operations -> operations.library().describeGroups(context, groupIds, Long.MAX_VALUE))
                 .exceptionally(failure -> DescribeGroupsRequest.getErrorDescribedGroupList(groupIds, error(failure)));
     }
 
@@ -493,7 +519,7 @@ public final class KafkaGroups {
             BiFunction<List<String>, Errors, List<T>> refuse) {
         List<String> valid = groupIds.stream().filter(id -> !id.isEmpty()).toList();
         List<T> invalid = refuse.apply(groupIds.stream().filter(String::isEmpty).toList(), Errors.INVALID_GROUP_ID);
-        return read("describe", operations -> describe.apply(operations.library(), valid))
+        return scan("describe", operations -> describe.apply(operations.library(), valid))
                 .exceptionally(failure -> refuse.apply(valid, error(failure)))
                 .thenApply(described ->
                         Stream.concat(invalid.stream(), described.stream()).toList());
@@ -543,15 +569,9 @@ public final class KafkaGroups {
     private interface ShardWrite<T> extends Function<GroupCoordinatorShard, CoordinatorResult<T, CoordinatorRecord>> {}
 
     private <T> CompletableFuture<T> write(String name, String groupId, Trigger trigger, ShardWrite<T> request) {
-        return write(name, groupId, false, trigger, request);
-    }
-
-    /** @param creates whether the request creates the group if there is none */
-    private <T> CompletableFuture<T> write(
-            String name, String groupId, boolean creates, Trigger trigger, ShardWrite<T> request) {
         return withGroupId(
                 groupId,
-                () -> submit(name, operations -> operations.applyKafkaRequest(groupId, creates, trigger, request)));
+                () -> submit(name, operations -> operations.applyKafkaRequest(groupId, false, trigger, request)));
     }
 
     private static <T> CompletableFuture<T> withGroupId(String groupId, Supplier<CompletableFuture<T>> operation) {
@@ -568,6 +588,12 @@ public final class KafkaGroups {
     /** Reads the latest state, and completes once that state is replicated to a majority. */
     private <T> CompletableFuture<T> read(String name, Function<GroupOperations, T> query) {
         return submit(name, operations -> new CoordinatorResult<>(new ArrayList<>(), query.apply(operations)));
+    }
+
+    /** Like {@link #read}, for a query whose result may include all groups. */
+    private <T> CompletableFuture<T> scan(String name, Function<GroupOperations, T> query) {
+        return groups.scan(epoch ->
+                epoch.write(name, operations -> new CoordinatorResult<>(new ArrayList<>(), query.apply(operations))));
     }
 
     static Errors error(Throwable failure) {

@@ -3,6 +3,7 @@ package io.raftlog.broker.listener.grpc;
 import io.grpc.Context;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool.Slot;
@@ -96,6 +97,22 @@ final class CallBudget extends ServerStreamTracer {
             done.whenComplete((result, failure) -> request.release());
         }
         return done;
+    }
+
+    /** Adds to the lease of the message that is being parsed. Returns false if there is no room, or the call has ended. */
+    boolean tryCountEntries(int entries) {
+        long bytes = ListEntries.bytes(entries - ListEntries.FREE);
+        Lease request = requests.peek();
+        boolean granted = request != null && request.tryAcquire(bytes);
+        if (request != null && !granted && entries <= ListEntries.CONTROL) {
+            request.resize(request.bytes() + bytes);
+            granted = true;
+        }
+        if (request != null && !requests.contains(request)) {
+            request.release(); // The call has ended meanwhile.
+            return false;
+        }
+        return granted;
     }
 
     /** Counts the payload of a DATA frame, which may contain parts of several messages. */

@@ -1,5 +1,7 @@
 package io.raftlog.broker.listener.grpc;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Message;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -11,11 +13,15 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.raftlog.broker.api.Api;
+import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.protocol.v1.BrokerGrpc;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -30,6 +36,9 @@ final class MessageGuard {
     private static final Set<String> WITH_RECORDS = Set.of(
             BrokerGrpc.getProduceMethod().getFullMethodName(),
             BrokerGrpc.getAppendCopiesMethod().getFullMethodName());
+
+    private static final ThreadLocal<WeakReference<byte[]>> BUFFERS =
+            ThreadLocal.withInitial(() -> new WeakReference<>(new byte[0]));
 
     private MessageGuard() {}
 
@@ -68,12 +77,43 @@ final class MessageGuard {
                     return new Unreadable(Status.RESOURCE_EXHAUSTED.withDescription("a request of " + stream.available()
                             + " bytes; " + method.getFullMethodName() + " takes at most " + MAX_CONTROL_BYTES));
                 }
-                return method.parseRequest(stream);
+                return parseWithinLimits(stream);
             } catch (StatusRuntimeException e) {
                 return unreadable(e.getCause() == null ? e : e.getCause());
             } catch (IOException | RuntimeException e) {
                 return unreadable(e);
             }
+        }
+
+        private Object parseWithinLimits(InputStream stream) throws IOException {
+            int size = stream.available();
+            byte[] bytes = buffer(size);
+            new DataInputStream(stream).readFully(bytes, 0, size);
+            var prototype = (Message) Objects.requireNonNull(
+                    ((MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller()).getMessagePrototype());
+            int entries = MessageEntries.count(
+                    CodedInputStream.newInstance(bytes, 0, size), prototype.getDescriptorForType(), ListEntries.MAX);
+            if (entries > ListEntries.MAX) {
+                return new Unreadable(Status.RESOURCE_EXHAUSTED.withDescription("a request has at most "
+                        + ListEntries.MAX + " repeated or unknown fields; send fewer at a time"));
+            }
+            if (entries > ListEntries.FREE && !CallBudget.current().tryCountEntries(entries)) {
+                return new Unreadable(Status.UNAVAILABLE.withDescription("the node has no memory for a request of "
+                        + entries + " entries now; the limit is max.in.flight.bytes"));
+            }
+            return prototype.getParserForType().parseFrom(bytes, 0, size);
+        }
+
+        /** The parser copies what it keeps, so each thread reuses one array for all but the largest messages. */
+        private static byte[] buffer(int size) {
+            byte[] bytes = BUFFERS.get().get();
+            if (bytes == null || bytes.length < size) {
+                bytes = new byte[size];
+                if (size <= MAX_CONTROL_BYTES) {
+                    BUFFERS.set(new WeakReference<>(bytes));
+                }
+            }
+            return bytes;
         }
 
         private Unreadable unreadable(Throwable cause) {

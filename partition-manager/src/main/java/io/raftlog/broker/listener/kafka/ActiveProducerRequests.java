@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeProducersResponseData;
@@ -35,16 +36,18 @@ final class ActiveProducerRequests {
     void serveIn(KafkaApis apis) {
         apis.<DescribeProducersRequest>serve(
                 ApiKeys.DESCRIBE_PRODUCERS,
-                (context, request) ->
-                        CompletableFuture.supplyAsync(() -> describe(request.data()), backend.executor()));
+                (context, request) -> CompletableFuture.completedFuture(describe(request.data())));
     }
 
     private DescribeProducersResponseData describe(DescribeProducersRequestData request) {
+        Predicate<String> isKept = Duplicates.limiter(Duplicates.MAX_REPETITIONS);
         return new DescribeProducersResponseData()
                 .setTopics(request.topics().stream()
                         .map(topic -> new TopicResponse()
                                 .setName(topic.name())
                                 .setPartitions(topic.partitionIndexes().stream()
+                                        .filter(partition -> !Names.isName(topic.name())
+                                                || isKept.test(topic.name() + "/" + partition))
                                         .map(partition -> describe(topic.name(), partition))
                                         .toList()))
                         .toList());

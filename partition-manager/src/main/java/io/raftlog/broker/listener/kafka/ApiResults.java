@@ -3,6 +3,8 @@ package io.raftlog.broker.listener.kafka;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.Refusal;
+import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -12,6 +14,8 @@ import org.apache.kafka.common.requests.ApiError;
 
 /** Translates failures for administrative requests, whose entries succeed or fail independently. */
 final class ApiResults {
+    private static final int MAX_IN_FLIGHT = 100;
+
     private ApiResults() {}
 
     /**
@@ -24,6 +28,14 @@ final class ApiResults {
         return CompletableFuture.completedFuture(action)
                 .thenCompose(Supplier::get)
                 .exceptionally(failure -> failed.apply(error(failure)));
+    }
+
+    /**
+     * Runs an action for each entry, a limited number at a time, so that the proposals of other callers get their turn.
+     * Returns the results in the order of the entries.
+     */
+    static <E, R> CompletableFuture<List<R>> forEach(Collection<E> entries, Function<E, CompletableFuture<R>> action) {
+        return Futures.inBatches(List.copyOf(entries), MAX_IN_FLIGHT, action);
     }
 
     private static ApiError error(Throwable failure) {

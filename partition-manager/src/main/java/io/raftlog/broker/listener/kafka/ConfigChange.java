@@ -98,12 +98,15 @@ record ConfigChange(List<Operation> operations, boolean replacesAll) {
         List<String> elements = new ArrayList<>(List.of(before.split(",", -1)));
         elements.removeIf(String::isEmpty);
         // As in Kafka, elements are not trimmed before they are compared, and trailing commas are dropped.
-        for (String named : Objects.requireNonNull(operation.value()).split(",", 0)) {
-            if (operation.type() == OpType.SUBTRACT) {
-                elements.remove(named);
-            } else if (!elements.contains(named)) {
-                elements.add(named);
-            }
+        List<String> named = List.of(Objects.requireNonNull(operation.value()).split(",", 0));
+        if (operation.type() == OpType.SUBTRACT) {
+            // Each occurrence removes one element.
+            Map<String, Integer> remaining = new HashMap<>();
+            named.forEach(element -> remaining.merge(element, 1, Integer::sum));
+            elements.removeIf(element -> remaining.merge(element, -1, Integer::sum) >= 0);
+        } else {
+            Set<String> present = new HashSet<>(elements);
+            named.stream().filter(present::add).forEach(elements::add);
         }
         return String.join(",", elements);
     }

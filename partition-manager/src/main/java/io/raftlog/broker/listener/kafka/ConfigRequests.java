@@ -43,6 +43,9 @@ import org.apache.kafka.common.requests.ListConfigResourcesRequest;
  * <p>Thread-safe.
  */
 final class ConfigRequests {
+    /** Every name denotes a group with default settings, so nothing else bounds the size of the response. */
+    private static final int MAX_DESCRIBED_GROUPS = 2_000;
+
     private final Map<ConfigResource.Type, ConfigResources> types = new EnumMap<>(ConfigResource.Type.class);
 
     private final Api api;
@@ -111,16 +114,20 @@ final class ConfigRequests {
                 .anyMatch(resource ->
                         ConfigResource.Type.forId(resource.resourceType()) == ConfigResource.Type.UNKNOWN)) {
             // Kafka refuses the whole request.
-            return CompletableFuture.completedFuture(new DescribeConfigsResponseData()
-                    .setResults(request.resources().stream()
-                            .map(resource -> result(resource)
-                                    .setErrorCode(Errors.INVALID_REQUEST.code())
-                                    .setErrorMessage("the request has an unknown resource type"))
-                            .toList()));
+            return refuseAll(request, Errors.INVALID_REQUEST, "the request has an unknown resource type");
         }
-        return Futures.all(request.resources().stream()
-                        .map(resource -> describe(resource, request))
-                        .toList())
+        List<DescribeConfigsResource> resources = Duplicates.limit(
+                request.resources(), resource -> resource.resourceType() + "/" + resource.resourceName());
+        if (resources.stream()
+                        .filter(resource -> resource.resourceType() == ConfigResource.Type.GROUP.id())
+                        .count()
+                > MAX_DESCRIBED_GROUPS) {
+            return refuseAll(
+                    request,
+                    Errors.POLICY_VIOLATION,
+                    "describe at most " + MAX_DESCRIBED_GROUPS + " groups in one request");
+        }
+        return ApiResults.forEach(resources, resource -> describe(resource, request))
                 .thenApply(results -> new DescribeConfigsResponseData().setResults(results));
     }
 
@@ -136,6 +143,15 @@ final class ConfigRequests {
                                         .map(setting -> entry(setting, request))
                                         .toList())),
                 error -> result(resource).setErrorCode(error.error().code()).setErrorMessage(error.message()));
+    }
+
+    private static CompletableFuture<DescribeConfigsResponseData> refuseAll(
+            DescribeConfigsRequestData request, Errors error, String message) {
+        return CompletableFuture.completedFuture(new DescribeConfigsResponseData()
+                .setResults(request.resources().stream()
+                        .map(resource ->
+                                result(resource).setErrorCode(error.code()).setErrorMessage(message))
+                        .toList()));
     }
 
     private static DescribeConfigsResult result(DescribeConfigsResource resource) {
@@ -172,8 +188,9 @@ final class ConfigRequests {
             Caller caller, IncrementalAlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
-        return Futures.all(request.resources().stream()
-                        .map(entry -> alter(
+        return ApiResults.forEach(
+                        request.resources(),
+                        entry -> alter(
                                         caller,
                                         new Resource(entry.resourceType(), entry.resourceName()),
                                         duplicates,
@@ -185,7 +202,6 @@ final class ConfigRequests {
                                                 .setResourceName(entry.resourceName())
                                                 .setErrorCode(error.error().code())
                                                 .setErrorMessage(error.message())))
-                        .toList())
                 .thenApply(results -> new IncrementalAlterConfigsResponseData().setResponses(results));
     }
 
@@ -200,8 +216,9 @@ final class ConfigRequests {
     private CompletableFuture<AlterConfigsResponseData> replace(Caller caller, AlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
-        return Futures.all(request.resources().stream()
-                        .map(entry -> alter(
+        return ApiResults.forEach(
+                        request.resources(),
+                        entry -> alter(
                                         caller,
                                         new Resource(entry.resourceType(), entry.resourceName()),
                                         duplicates,
@@ -212,7 +229,6 @@ final class ConfigRequests {
                                         .setResourceName(entry.resourceName())
                                         .setErrorCode(error.error().code())
                                         .setErrorMessage(error.message())))
-                        .toList())
                 .thenApply(results -> new AlterConfigsResponseData().setResponses(results));
     }
 

@@ -2,14 +2,19 @@ package io.raftlog.broker.listener.kafka;
 
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Finds the entries that occur more than once in a request. Kafka refuses all occurrences, because their order is
  * undefined.
  */
 final class Duplicates {
+    static final int MAX_REPETITIONS = 3;
+
     private Duplicates() {}
 
     static <T, K> Set<K> of(Collection<T> entries, Function<T, K> key) {
@@ -21,5 +26,26 @@ final class Duplicates {
             }
         }
         return duplicates;
+    }
+
+    /**
+     * Returns the entries of a query without most repetitions. Kafka answers every repetition, so that a small request
+     * can have an answer of any size. The first few are kept, so that ordinary requests get the same answer as from
+     * Kafka.
+     */
+    static <T> List<T> limit(List<T> entries, Function<T, String> key) {
+        Predicate<String> isKept = limiter(MAX_REPETITIONS);
+        return entries.stream().filter(entry -> isKept.test(key.apply(entry))).toList();
+    }
+
+    static List<String> limit(List<String> names) {
+        return limit(names, name -> name);
+    }
+
+    /** Creates a stateful filter that accepts each new key, and this many repetitions of all keys together. */
+    static Predicate<String> limiter(int maxRepetitions) {
+        Set<String> seen = new HashSet<>();
+        AtomicInteger repetitions = new AtomicInteger();
+        return key -> seen.add(key) || repetitions.incrementAndGet() <= maxRepetitions;
     }
 }

@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.LeaderHandler;
 import io.raftlog.broker.api.LeaderHandler.Election;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
@@ -29,9 +30,7 @@ import org.apache.kafka.common.requests.ElectLeadersRequest;
  */
 final class ElectionRequests {
 
-    /**
-     * The longest wait for a transfer. It must be bounded, because a wait continues after its connection has closed.
-     */
+    /** The longest wait for a transfer. The wait also ends when its connection closes. */
     private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
     private final KafkaBackend backend;
@@ -66,7 +65,7 @@ final class ElectionRequests {
                 .flatMap(topic ->
                         topic.partitions().stream().flatMap(index -> image.partition(topic.topic(), index).stream()))
                 .toList();
-        return backend.leaders().elect(ids, unclean, timeout).thenApply(elections -> {
+        return Futures.mapCancellable(backend.leaders().elect(ids, unclean, timeout), elections -> {
             var response = new ElectLeadersResponseData();
             for (TopicPartitions topic : topics) {
                 List<PartitionResult> results = topic.partitions().stream()

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -62,6 +63,12 @@ final class FetchRequests extends KafkaEndpoint {
     private final FetchSessions sessions =
             new FetchSessions(MAX_SESSION_PARTITIONS, RandomGenerator.getDefault(), System::nanoTime);
 
+    /**
+     * The partitions of all incremental fetches in flight. The cache does not bound them, because many connections can
+     * use one session at once.
+     */
+    private final AtomicInteger impliedPartitions = new AtomicInteger();
+
     FetchRequests(KafkaBackend backend) {
         super(ApiKeys.FETCH);
         this.backend = backend;
@@ -95,6 +102,12 @@ final class FetchRequests extends KafkaEndpoint {
                     new FetchResponseData().setErrorCode(invalid.error().code())));
         }
         FetchSession session = (FetchSession) lookup;
+        int implied = request.sessionEpoch() > 0 ? session.size() : 0;
+        if (impliedPartitions.get() + implied > 2 * MAX_SESSION_PARTITIONS && implied > 0) {
+            // The client sends a full request next, whose entries count towards the request memory.
+            return CompletableFuture.completedFuture(
+                    Reply.of(new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
+        }
         var response = new FetchResponseData();
         List<Entry> entries = new ArrayList<>();
         for (FetchTopic topic : session.topics()) {
@@ -125,6 +138,8 @@ final class FetchRequests extends KafkaEndpoint {
                             .setPartitions(partitions));
         }
         CompletableFuture<Reply> reply = new CompletableFuture<>();
+        impliedPartitions.addAndGet(implied);
+        reply.whenComplete((done, failure) -> impliedPartitions.addAndGet(-implied));
         CompletableFuture<?>[] validated = entries.stream()
                 .filter(entry -> entry.requested().lastFetchedEpoch() >= 0)
                 .map(entry -> validateLastFetchedEpoch(entry, version, response))

@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.protocol.Names;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,6 +48,7 @@ final class FetchSession implements FetchSessions.Lookup {
      */
     private final Map<Key, Partition> partitions = new LinkedHashMap<>();
 
+    private int weight;
     private boolean incremental;
     private int nextEpoch = FetchMetadata.INITIAL_EPOCH;
 
@@ -78,14 +80,33 @@ final class FetchSession implements FetchSessions.Lookup {
         for (FetchTopic topic : request.topics()) {
             for (FetchPartition requested : topic.partitions()) {
                 Key key = new Key(topic.topic(), topic.topicId(), requested.partition());
-                partitions.computeIfAbsent(key, none -> new Partition(requested)).requested = requested;
+                Partition known = partitions.get(key);
+                if (known == null) {
+                    partitions.put(key, new Partition(requested));
+                    weight += weight(key);
+                } else {
+                    known.requested = requested;
+                }
             }
         }
         if (incremental) {
             for (ForgottenTopic topic : request.forgottenTopicsData()) {
-                topic.partitions().forEach(index -> partitions.remove(new Key(topic.topic(), topic.topicId(), index)));
+                for (int index : topic.partitions()) {
+                    Key key = new Key(topic.topic(), topic.topicId(), index);
+                    weight -= partitions.remove(key) == null ? 0 : weight(key);
+                }
             }
         }
+    }
+
+    /** A name that no topic can have may take as much memory as a hundred partitions. */
+    private static int weight(Key key) {
+        return 1 + key.topic().length() / (Names.MAX_LENGTH + 1);
+    }
+
+    /** The session's memory in units of partitions; at least 1, because an empty session also takes memory. */
+    synchronized int weight() {
+        return Math.max(1, weight);
     }
 
     synchronized int size() {

@@ -19,6 +19,9 @@ final class FetchSessions {
     /** Kafka's {@code min.incremental.fetch.session.eviction.ms}. */
     static final Duration EVICTION_TIME = Duration.ofMinutes(2);
 
+    /** A larger session is not cached, because each small request of it would take long on a network thread. */
+    static final int MAX_WEIGHT = 8_192;
+
     /** The result of a session lookup: a session, or an error that makes the client create a new session. */
     sealed interface Lookup permits FetchSession, Refused {}
 
@@ -73,9 +76,11 @@ final class FetchSessions {
             // An empty session is closed, and the request is served without one.
             session = new FetchSession(newId(), byTopicId);
             session.update(request);
-        } else if (metadata.epoch() != FetchMetadata.FINAL_EPOCH && evictFor(weight(session))) {
+        } else if (metadata.epoch() != FetchMetadata.FINAL_EPOCH
+                && session.weight() <= MAX_WEIGHT
+                && evictFor(session.weight())) {
             cache.put(session.id(), new Entry(session, nanoTime.getAsLong()));
-            partitions += weight(session);
+            partitions += session.weight();
         }
         return session;
     }
@@ -93,15 +98,7 @@ final class FetchSessions {
 
     private void remove(FetchSession session) {
         cache.remove(session.id());
-        partitions -= weight(session);
-    }
-
-    /**
-     * Returns the session's weight in the cache: its partition count, but at least 1, because an empty session also
-     * takes memory.
-     */
-    private static int weight(FetchSession session) {
-        return Math.max(1, session.size());
+        partitions -= session.weight();
     }
 
     /** Evicts idle sessions to make room. Returns whether there is enough room afterwards. */

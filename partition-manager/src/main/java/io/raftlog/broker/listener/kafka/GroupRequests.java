@@ -1,14 +1,18 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
 import io.raftlog.common.Futures;
+import io.raftlog.protocol.Names;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -17,8 +21,9 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
-import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
@@ -65,6 +70,8 @@ final class GroupRequests {
     /** The results of a topic creation that are no failure: the topic exists, or its creation is slow. */
     private static final Set<Errors> CREATED =
             Set.of(Errors.NONE, Errors.TOPIC_ALREADY_EXISTS, Errors.REQUEST_TIMED_OUT);
+
+    private static final int MAX_REPEATED_OFFSETS = 32;
 
     private final KafkaBackend backend;
     private final KafkaGroups groups;
@@ -186,27 +193,30 @@ final class GroupRequests {
 
     private CompletableFuture<DescribeGroupsResponseData> describe(
             RequestContext context, DescribeGroupsRequest request) {
-        return groups.describe(context, request.data().groups()).thenApply(described -> {
-            described.forEach(group -> group.setAuthorizedOperations(
-                    operations(request.data().includeAuthorizedOperations(), group.errorCode())));
-            return new DescribeGroupsResponseData().setGroups(described);
-        });
+        return groups.describe(context, Duplicates.limit(request.data().groups()))
+                .thenApply(described -> {
+                    described.forEach(group -> group.setAuthorizedOperations(
+                            operations(request.data().includeAuthorizedOperations(), group.errorCode())));
+                    return new DescribeGroupsResponseData().setGroups(described);
+                });
     }
 
     private CompletableFuture<ConsumerGroupDescribeResponseData> describe(ConsumerGroupDescribeRequest request) {
-        return groups.describeConsumerGroups(request.data().groupIds()).thenApply(described -> {
-            described.forEach(group -> group.setAuthorizedOperations(
-                    operations(request.data().includeAuthorizedOperations(), group.errorCode())));
-            return new ConsumerGroupDescribeResponseData().setGroups(described);
-        });
+        return groups.describeConsumerGroups(Duplicates.limit(request.data().groupIds()))
+                .thenApply(described -> {
+                    described.forEach(group -> group.setAuthorizedOperations(
+                            operations(request.data().includeAuthorizedOperations(), group.errorCode())));
+                    return new ConsumerGroupDescribeResponseData().setGroups(described);
+                });
     }
 
     private CompletableFuture<StreamsGroupDescribeResponseData> describe(StreamsGroupDescribeRequest request) {
-        return groups.describeStreamsGroups(request.data().groupIds()).thenApply(described -> {
-            described.forEach(group -> group.setAuthorizedOperations(
-                    operations(request.data().includeAuthorizedOperations(), group.errorCode())));
-            return new StreamsGroupDescribeResponseData().setGroups(described);
-        });
+        return groups.describeStreamsGroups(Duplicates.limit(request.data().groupIds()))
+                .thenApply(described -> {
+                    described.forEach(group -> group.setAuthorizedOperations(
+                            operations(request.data().includeAuthorizedOperations(), group.errorCode())));
+                    return new StreamsGroupDescribeResponseData().setGroups(described);
+                });
     }
 
     private static int operations(boolean requested, short errorCode) {
@@ -214,12 +224,27 @@ final class GroupRequests {
     }
 
     private CompletableFuture<OffsetFetchResponseData> offsets(RequestContext context, OffsetFetchRequest request) {
-        List<CompletableFuture<OffsetFetchResponseGroup>> requested = request.groups().stream()
-                .map(group -> groups.offsets(context, group, request.requireStable()))
-                .toList();
-        return Futures.all(requested)
+        List<OffsetFetchRequestGroup> requested = Duplicates.limit(request.groups(), OffsetFetchRequestGroup::groupId);
+        requested.forEach(GroupRequests::limitRepetitions);
+        return Futures.inBatches(
+                        requested,
+                        GroupHandler.MAX_GROUPS_IN_FLIGHT,
+                        group -> groups.offsets(context, group, request.requireStable()))
                 .thenApply(all -> new OffsetFetchResponse.Builder(all)
                         .build(request.version())
                         .data());
+    }
+
+    /** An offset may have 4 KiB of metadata, which is a thousand times the size of its entry in the request. */
+    private static void limitRepetitions(OffsetFetchRequestGroup group) {
+        Predicate<String> isKept = Duplicates.limiter(MAX_REPEATED_OFFSETS);
+        for (OffsetFetchRequestTopics topic :
+                Objects.requireNonNullElse(group.topics(), List.<OffsetFetchRequestTopics>of())) {
+            // An invalid name has no offsets, and may be too long to copy for each partition.
+            String name = topic.topicId() + (topic.name().length() <= Names.MAX_LENGTH ? topic.name() : "");
+            topic.setPartitionIndexes(topic.partitionIndexes().stream()
+                    .filter(partition -> isKept.test(partition + "/" + name))
+                    .toList());
+        }
     }
 }

@@ -2,12 +2,15 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.runtime.KeyedExecutor;
+import io.raftlog.common.Futures;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -31,10 +34,17 @@ import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 final class KafkaApis {
     private final Map<ApiKeys, Supplier<KafkaEndpoint>> endpoints = new EnumMap<>(ApiKeys.class);
     private final Api api;
+    private final KeyedExecutor bulk;
     private final IntSupplier clusterLevel;
 
     /** @param clusterLevel the cluster level in this node's copy of the metadata */
     KafkaApis(Api api, IntSupplier clusterLevel) {
+        this(api, clusterLevel, Runnable::run);
+    }
+
+    /** @param bulk parses and starts each {@link BulkRequest} */
+    KafkaApis(Api api, IntSupplier clusterLevel, Executor bulk) {
+        this.bulk = new KeyedExecutor(bulk);
         this.api = api;
         this.clusterLevel = clusterLevel;
         this.<ApiVersionsRequest>serve(
@@ -53,7 +63,7 @@ final class KafkaApis {
             @Override
             @SuppressWarnings("unchecked") // Kafka's parser chooses the request's class by the same key.
             public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
-                return handler.apply(request.context(), (Q) request.body()).thenApply(Reply::of);
+                return Futures.mapCancellable(handler.apply(request.context(), (Q) request.body()), Reply::of);
             }
         };
         register(key, () -> endpoint);
@@ -74,6 +84,10 @@ final class KafkaApis {
                     (context, request) -> CompletableFuture.completedFuture(
                             request.getErrorResponse(error.exception(message)).data()));
         }
+    }
+
+    KeyedExecutor bulk() {
+        return bulk;
     }
 
     /** Whether this key and version are served. If not, the connection is closed, as in Kafka. */

@@ -5,6 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.listener.kafka.RequestFrames.Frame;
+import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.SlotPool.Slot;
@@ -15,15 +16,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.CancellationException;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -44,6 +43,7 @@ import org.slf4j.LoggerFactory;
  */
 final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
+    private static final String UNREADABLE = "sent a request that cannot be read:";
     private static final int MAX_PENDING = 100;
     private static final long MAX_PENDING_BYTES = 16 << 20;
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
@@ -53,9 +53,24 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** The heap of a buffer or a file region that waits for the socket, in addition to its bytes. */
     private static final int PART_OVERHEAD_BYTES = 256;
 
-    private record Received(KafkaRequest request, Frame frame) {
+    /** The requests that a connection starts in a row before the other connections of its event loop get their turn. */
+    private static final int MAX_ROUNDS = 16;
+
+    /** The entries of a pipelined request that need no memory of their own: a batch for one partition. */
+    private static final int FREE_PIPELINED_ENTRIES = 4;
+
+    /** Exactly one of {@code request} and {@code bulk} is present. */
+    private record Received(
+            RequestContext context,
+            @Nullable KafkaRequest request,
+            @Nullable BulkRequest bulk,
+            Frame frame) {
         int bytes() {
             return frame.bytes().capacity();
+        }
+
+        boolean mayOverlap(Received earlier) {
+            return request != null && earlier.request != null && request.mayOverlap(earlier.request);
         }
     }
 
@@ -76,6 +91,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     private final AppendOrder order = new AppendOrder();
     private boolean tickScheduled;
+    /** The requests that were started since the queue was last empty, or the connection last yielded. */
+    private int rounds;
     /** Whether the client has ever sent a request before it had the response to the previous one. */
     private boolean pipelining;
 
@@ -155,6 +172,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         RequestHeader header;
         try {
             header = RequestHeader.parse(frame.bytes());
+            header.data().unknownTaggedFields().clear();
         } catch (RuntimeException e) {
             closeFor(context, "sent an invalid request header:", String.valueOf(e.getMessage()));
             return false;
@@ -167,19 +185,49 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                 header,
                 context.channel().id().asShortText(),
                 ((InetSocketAddress) context.channel().remoteAddress()).getAddress());
-        AbstractRequest request;
+        Received next;
         try {
-            request = requestContext.parseRequest(frame.bytes()).request;
+            next = parseBody(requestContext, frame);
         } catch (RuntimeException e) {
-            closeFor(context, "sent a request that cannot be read:", header.apiKey() + ", " + e.getMessage());
+            closeFor(context, UNREADABLE, header.apiKey() + ", " + e.getMessage());
             return false;
         }
-        Received next = new Received(new KafkaRequest(requestContext, request, order), frame);
         pipelining |= !queued.isEmpty() || !inFlight.isEmpty();
         queued.add(next);
         pendingBytes += next.bytes();
         slot.markActive(true);
         return true;
+    }
+
+    /** Parses a request and counts its entries, or defers both to a {@link BulkRequest}. */
+    private Received parseBody(RequestContext context, Frame frame) {
+        int maxInline = BulkRequest.inlineEntries(context.header.apiKey());
+        // An entry has at least one byte, and so has the length of a list.
+        int entries = Math.min(ListEntries.MAX, frame.bytes().remaining());
+        try {
+            RequestParser.Parsed parsed = RequestParser.parse(context, frame.bytes(), maxInline);
+            entries = parsed.entries();
+            if (tryCount(frame, entries)) {
+                return new Received(context, new KafkaRequest(context, parsed.body(), order), null, frame);
+            }
+        } catch (RequestParser.TooManyEntriesException e) {
+            // The bulk thread applies the final limit.
+        }
+        return new Received(context, null, new BulkRequest(context, frame, entries), frame);
+    }
+
+    /** Adds entries to a request's memory. Returns false if there is no room. */
+    private boolean tryCount(Frame frame, int entries) {
+        boolean first = pendingBytes == 0;
+        long bytes = ListEntries.bytes(entries - (first ? ListEntries.FREE : FREE_PIPELINED_ENTRIES));
+        if (bytes <= frame.bytes().capacity() / 8) {
+            return true; // The entries of a produce request are small beside its batches.
+        }
+        if (first && entries <= ListEntries.CONTROL) {
+            frame.memory().resize(frame.memory().bytes() + bytes);
+            return true;
+        }
+        return frame.memory().tryAcquire(bytes);
     }
 
     /** Called after each socket read, and by {@link RequestFrames} when it resumes after waiting for memory. */
@@ -250,29 +298,52 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     /** @return whether any request was started */
     private boolean startRequests(ChannelHandlerContext context) {
+        if (rounds >= MAX_ROUNDS) {
+            return false;
+        }
         List<Received> started = new ArrayList<>();
         Received previous = inFlight.isEmpty() ? null : inFlight.getLast().received();
-        while (!queued.isEmpty()
-                && (previous == null || queued.getFirst().request().mayOverlap(previous.request()))) {
+        while (!queued.isEmpty() && (previous == null || queued.getFirst().mayOverlap(previous))) {
             previous = queued.remove();
             started.add(previous);
         }
         if (started.isEmpty()) {
             return false;
         }
-        List<CompletableFuture<Reply>> replies =
-                apis.handle(started.stream().map(Received::request).toList());
+        List<CompletableFuture<Reply>> replies = start(context, started);
         for (int i = 0; i < started.size(); i++) {
             CompletableFuture<Reply> reply = replies.get(i);
             inFlight.add(new InFlight(started.get(i), reply));
             if (!reply.isDone()) {
-                if (started.get(i).request().key() == ApiKeys.PRODUCE) {
+                if (started.get(i).context().header.apiKey() == ApiKeys.PRODUCE) {
                     started.get(i).frame().memory().pin();
                 }
                 reply.whenCompleteAsync((done, failure) -> advance(context), context.executor());
             }
         }
+        rounds = queued.isEmpty() ? 0 : rounds + 1;
+        if (rounds == MAX_ROUNDS) {
+            // A scheduled task runs only after the event loop has served its other sockets.
+            context.executor().schedule(() -> resume(context), 0, TimeUnit.NANOSECONDS);
+        }
         return true;
+    }
+
+    private List<CompletableFuture<Reply>> start(ChannelHandlerContext context, List<Received> started) {
+        BulkRequest bulk = started.get(0).bulk();
+        if (bulk == null) {
+            return apis.handle(started.stream()
+                    .map(next -> Objects.requireNonNull(next.request()))
+                    .toList());
+        }
+        var client = (InetSocketAddress) context.channel().remoteAddress();
+        ApiKeys key = started.get(0).context().header.apiKey();
+        return List.of(bulk.start(apis, order, reason -> errorLog.report(client, UNREADABLE, key + ", " + reason)));
+    }
+
+    private void resume(ChannelHandlerContext context) {
+        rounds = 0;
+        advance(context);
     }
 
     static RequestContext contextOf(RequestHeader header, String connectionId, InetAddress client) {
@@ -285,17 +356,6 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                 SecurityProtocol.PLAINTEXT,
                 ClientInformation.EMPTY,
                 false);
-    }
-
-    private static Reply failed(KafkaRequest request, Throwable failure) {
-        if (!(failure instanceof CancellationException)) {
-            LOG.error(
-                    "a {} request of client {} failed",
-                    request.key(),
-                    request.context().clientId(),
-                    failure);
-        }
-        return Reply.error(request.body(), Errors.UNKNOWN_SERVER_ERROR.exception());
     }
 
     /**
@@ -311,8 +371,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             InFlight next = inFlight.remove();
             pendingBytes -= next.received().bytes();
             slot.markActive(pendingBytes > 0);
-            sent |= send(
-                    context, next.received().request().context(), finish(next).join());
+            sent |= send(context, next.received().context(), finish(next).join());
         }
         return sent;
     }
@@ -321,7 +380,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private static CompletableFuture<Reply> finish(InFlight entry) {
         return entry.reply().handle((reply, failure) -> {
             entry.received().frame().memory().release();
-            return failure == null ? reply : failed(entry.received().request(), failure);
+            KafkaRequest request = entry.received().request();
+            // A bulk request handles the failures of its handler, so it fails only when the node stops.
+            return failure == null ? reply : request == null ? Reply.CLOSE : request.failed(failure);
         });
     }
 
@@ -393,13 +454,12 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         if (pending == 0) {
             return true;
         }
-        KafkaRequest oldest =
-                (inFlight.isEmpty() ? queued.getFirst() : inFlight.getFirst().received()).request();
+        Received oldest =
+                inFlight.isEmpty() ? queued.getFirst() : inFlight.getFirst().received();
         return pending < MAX_PENDING
                 && pendingBytes < MAX_PENDING_BYTES
                 && !frames.isMemoryScarce()
-                && (pending == 1
-                        || queued.stream().allMatch(next -> next.request().mayOverlap(oldest)));
+                && (pending == 1 || queued.stream().allMatch(next -> next.mayOverlap(oldest)));
     }
 
     @Override
@@ -414,9 +474,12 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         queued.clear();
         while (!inFlight.isEmpty()) {
             InFlight next = inFlight.remove();
-            // Produce requests are not cancelled, because their batches stay in the partition's queue. Releasing their
-            // memory now would let reconnecting clients fill the heap.
-            if (next.received().request().key() != ApiKeys.PRODUCE) {
+            Received received = next.received();
+            // Closing the connection again would not free the memory.
+            received.frame().memory().pin();
+            if (received.bulk() != null) {
+                received.bulk().onDisconnect();
+            } else if (received.request() != null && received.request().endsWithConnection()) {
                 next.reply().cancel(false);
             }
             finish(next).thenAccept(reply -> reply.done().run());

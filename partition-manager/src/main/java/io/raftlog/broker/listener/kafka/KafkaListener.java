@@ -56,7 +56,7 @@ public final class KafkaListener implements AutoCloseable {
 
     static KafkaApis apis(KafkaBackend backend, InstantSource clock) {
         KafkaApis apis =
-                new KafkaApis(backend.api(), () -> backend.metadata().image().level());
+                new KafkaApis(backend.api(), () -> backend.metadata().image().level(), backend.executor());
         var creation = new TopicCreation(backend.api(), backend.handlers(), backend.leaders());
         new MetadataRequests(backend, creation).serveIn(apis);
         new TransactionRequests(backend).serveIn(apis);

@@ -2,11 +2,16 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.api.Caller;
+import io.raftlog.common.Futures;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A parsed request of a client.
@@ -14,6 +19,8 @@ import org.apache.kafka.common.requests.RequestContext;
  * @param order the ordering state that all requests of the connection share
  */
 record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder order) {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
+
     static Caller caller(RequestContext context) {
         return new Caller(context.principal().toString(), context.clientAddress(), context.connectionId());
     }
@@ -31,5 +38,26 @@ record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder or
         return body instanceof ProduceRequest next
                 && earlier.body instanceof ProduceRequest previous
                 && Objects.equals(next.transactionalId(), previous.transactionalId());
+    }
+
+    /**
+     * Whether a disconnect cancels the request and frees its memory. Other work cannot be cancelled, so releasing its
+     * memory early would let reconnecting clients fill the heap. A classic member waits in the coordinator, which counts
+     * it.
+     */
+    boolean endsWithConnection() {
+        return switch (key()) {
+            case FETCH, ELECT_LEADERS, JOIN_GROUP, SYNC_GROUP -> true;
+            default -> false;
+        };
+    }
+
+    /** Logs the unexpected failure of the request's handler, and returns the error response. */
+    Reply failed(Throwable failure) {
+        if (Futures.cause(failure) instanceof CancellationException) {
+            return Reply.NONE;
+        }
+        LOG.error("a {} request of client {} failed", key(), context.clientId(), failure);
+        return Reply.error(body, Errors.UNKNOWN_SERVER_ERROR.exception());
     }
 }

@@ -2,7 +2,6 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.MembershipHandler;
 import io.raftlog.broker.runtime.RequestException;
-import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.protocol.ErrorCode;
@@ -15,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
@@ -86,9 +86,9 @@ final class ReassignmentRequests {
         for (RegisteredTopic topic : image.topics().values()) {
             List<OngoingPartitionReassignment> ongoing = new ArrayList<>();
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                if (isRequested(request.topics(), topic.name(), partition)) {
-                    reassignment(topic, partition, image).ifPresent(ongoing::add);
-                }
+                reassignment(topic, partition, image)
+                        .filter(move -> isRequested(request.topics(), topic.name(), move.partitionIndex()))
+                        .ifPresent(ongoing::add);
             }
             if (!ongoing.isEmpty()) {
                 response.topics()
@@ -140,20 +140,20 @@ final class ReassignmentRequests {
         var response = new AlterPartitionReassignmentsResponseData()
                 .setAllowReplicationFactorChange(request.allowReplicationFactorChange()
                         || request.topics().isEmpty());
-        List<CompletableFuture<?>> moves = new ArrayList<>();
+        List<Supplier<CompletableFuture<ReassignablePartitionResponse>>> moves = new ArrayList<>();
         for (ReassignableTopic topic : request.topics()) {
             var partitions = new ReassignableTopicResponse().setName(topic.name());
             response.responses().add(partitions);
             for (ReassignablePartition partition : topic.partitions()) {
                 var result = new ReassignablePartitionResponse().setPartitionIndex(partition.partitionIndex());
                 partitions.partitions().add(result);
-                moves.add(move(topic.name(), partition, result));
+                moves.add(() -> move(topic.name(), partition, result));
             }
         }
-        return Futures.all(moves).thenApply(done -> response);
+        return ApiResults.forEach(moves, Supplier::get).thenApply(done -> response);
     }
 
-    private CompletableFuture<?> move(
+    private CompletableFuture<ReassignablePartitionResponse> move(
             String topic, ReassignablePartition partition, ReassignablePartitionResponse result) {
         MembershipHandler membership = backend.handlers().membership();
         int index = partition.partitionIndex();
@@ -162,7 +162,7 @@ final class ReassignmentRequests {
             boolean exists = backend.partition(topic, Uuid.ZERO_UUID, index).isPresent();
             result.setErrorCode(
                     (exists ? Errors.NO_REASSIGNMENT_IN_PROGRESS : Errors.UNKNOWN_TOPIC_OR_PARTITION).code());
-            return CompletableFuture.completedFuture(null);
+            return CompletableFuture.completedFuture(result);
         }
         return ApiResults.attempt(
                 () -> (target == null

@@ -27,6 +27,9 @@ final class ResponseWriter implements Writable {
     /** The limit on the record bytes that are copied into one response. */
     private static final int MAX_COPIED_BYTES = 32 * 1024;
 
+    /** The limit on a response, without the records that are sent from their files. */
+    private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
     private static final int PART_BYTES = 256;
 
     private final ByteBufAllocator allocator;
@@ -45,7 +48,7 @@ final class ResponseWriter implements Writable {
      * Serializes the length prefix, the header and the body.
      *
      * @return the parts to write to the socket, in order; never empty
-     * @throws RuntimeException if {@code body} has a field that {@code version} lacks: a bug in the handler
+     * @throws RuntimeException if {@code body} has a field that {@code version} lacks, or is too large
      */
     static List<Object> write(
             ByteBufAllocator allocator, ApiKeys api, short version, int correlationId, ApiMessage body) {
@@ -55,6 +58,10 @@ final class ResponseWriter implements Writable {
         short headerVersion = api.responseHeaderVersion(version);
         header.addSize(size, cache, headerVersion);
         body.addSize(size, cache, version);
+        if (size.sizeExcludingZeroCopy() > MAX_BYTES) {
+            throw new IllegalArgumentException("the response has " + size.sizeExcludingZeroCopy()
+                    + " bytes, more than a sixteenth of the heap: ask for less at a time");
+        }
         ResponseWriter writer = new ResponseWriter(allocator);
         try {
             writer.writeInt(size.totalSize());

@@ -1,7 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.TopicHandler;
-import io.raftlog.common.Futures;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -68,10 +67,9 @@ final class TopicDeletionRequests {
         }
         distinct.addAll(duplicates);
         entries.addAll(distinct);
-        return Futures.all(entries.stream()
-                        .map(target ->
-                                ApiResults.attempt(() -> delete(target, duplicates), error -> refused(target, error)))
-                        .toList())
+        return ApiResults.forEach(
+                        entries,
+                        target -> ApiResults.attempt(() -> delete(target, duplicates), error -> refused(target, error)))
                 .thenApply(results -> new DeleteTopicsResponseData()
                         .setResponses(new DeletableTopicResultCollection(results.iterator())));
     }

@@ -2,12 +2,15 @@ package io.raftlog.broker.listener.kafka;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.raftlog.broker.runtime.Patterns;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.model.PartitionId;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -36,6 +39,9 @@ final class TransactionListRequests {
                     Stream.of("PrepareEpochFence", "Dead"))
             .collect(Collectors.toUnmodifiableSet());
 
+    /** Bounds the worst case of matching a pattern against all ids: a pattern of 50 characters fits 200,000 UUIDs. */
+    private static final long MAX_MATCH_STEPS = 500_000_000;
+
     private final KafkaBackend backend;
     private final InstantSource clock;
 
@@ -48,7 +54,7 @@ final class TransactionListRequests {
         apis.<DescribeTransactionsRequest>serve(
                 ApiKeys.DESCRIBE_TRANSACTIONS,
                 (context, request) -> CompletableFuture.completedFuture(new DescribeTransactionsResponseData()
-                        .setTransactionStates(request.data().transactionalIds().stream()
+                        .setTransactionStates(Duplicates.limit(request.data().transactionalIds()).stream()
                                 .map(this::describe)
                                 .toList())));
         apis.<ListTransactionsRequest>serve(
@@ -102,18 +108,22 @@ final class TransactionListRequests {
         try {
             ids = Optional.ofNullable(request.transactionalIdPattern())
                     .filter(pattern -> !pattern.isEmpty())
-                    .map(Pattern::compile);
+                    .map(Patterns::compile);
         } catch (PatternSyntaxException e) {
             return new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
         }
         long nowMs = clock.millis();
-        for (Transaction transaction :
-                backend.handlers().transactions().replica().all()) {
+        List<Transaction> all = backend.handlers().transactions().replica().all();
+        long characters = all.stream().mapToLong(one -> one.id().length()).sum();
+        if (ids.isPresent() && characters * ids.get().programSize() > MAX_MATCH_STEPS) {
+            return new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
+        }
+        Set<String> states = new HashSet<>(request.stateFilters());
+        Set<Long> producerIds = new HashSet<>(request.producerIdFilters());
+        for (Transaction transaction : all) {
             String state = name(transaction.phase());
-            boolean matches = (request.stateFilters().isEmpty()
-                            || request.stateFilters().contains(state))
-                    && (request.producerIdFilters().isEmpty()
-                            || request.producerIdFilters().contains(transaction.producerId()))
+            boolean matches = (states.isEmpty() || states.contains(state))
+                    && (producerIds.isEmpty() || producerIds.contains(transaction.producerId()))
                     && (request.durationFilter() < 0 || nowMs - transaction.startedAtMs() > request.durationFilter())
                     && (ids.isEmpty() || ids.get().matches(transaction.id()));
             if (matches) {

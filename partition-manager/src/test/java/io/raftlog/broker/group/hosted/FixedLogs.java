@@ -14,6 +14,9 @@ final class FixedLogs implements LeaderQueries {
     /** The index of a partition without a leader. */
     OptionalInt unreadable = OptionalInt.empty();
 
+    /** Whether offset 19 is a transaction marker instead of a record. */
+    boolean endsWithMarker;
+
     @Override
     public CompletableFuture<TimedOffset> offset(PartitionId partition, OffsetPosition position) {
         return unreadable.equals(OptionalInt.of(partition.partition()))
@@ -23,7 +26,7 @@ final class FixedLogs implements LeaderQueries {
     }
 
     @Override
-    public CompletableFuture<Long> timestampAt(PartitionId partition, long offset) {
-        return CompletableFuture.completedFuture(offset);
+    public CompletableFuture<TimedOffset> recordAt(PartitionId partition, long offset) {
+        return CompletableFuture.completedFuture(new TimedOffset(endsWithMarker && offset == 19 ? 20 : offset, offset));
     }
 }

@@ -70,6 +70,16 @@ class GroupLagTest {
         assertThat(groups.await(lags).getGroupsList()).hasSameSizeAs(ids).noneMatch(GroupLag::hasError);
     }
 
+    @Test
+    void aTransactionMarkerAfterTheLastCommittedRecordIsNoLag() {
+        logs.endsWithMarker = true;
+        groups.await(groups.commit(GROUP, List.of(groups.offset(0, 19), groups.offset(1, 20), groups.offset(2, 18))));
+
+        assertThat(lag().getPartitionsList())
+                .extracting(PartitionLag::getRecords)
+                .containsExactly(0L, 0L, 2L);
+    }
+
     private int join() {
         return groups.await(groups.heartbeat(MEMBER, GroupCoordinator.JOIN_EPOCH, Set.of()))
                 .getMemberEpoch();

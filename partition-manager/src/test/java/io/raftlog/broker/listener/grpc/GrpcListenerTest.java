@@ -4,12 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.raftlog.broker.api.MemoryNode;
+import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.AppendCopiesRequest;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.CallHeaders;
 import io.raftlog.protocol.v1.ClusterGrpc;
@@ -30,7 +34,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,6 +72,25 @@ class GrpcListenerTest {
         assertThat(found.position(RecordBatch.PREFIX_BYTES)).isEqualTo(batch.position(RecordBatch.PREFIX_BYTES));
         assertThat(fetched.getPartitions(0).getHighWatermark()).isEqualTo(1);
         await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.node.fetchMemory.usedBytes() == 0);
+    }
+
+    @Test
+    void repeatedAndUnknownFieldsAreLimitedBeforeTheyAreParsed() {
+        int count = ListEntries.MAX + 1;
+        var unknown = UnknownFieldSet.Field.newBuilder();
+        IntStream.range(0, count).forEach(unknown::addVarint);
+        // Field 1 is known, but has another wire type.
+        var nested = PartitionId.newBuilder()
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(1, unknown.build())
+                        .build());
+
+        for (AppendCopiesRequest.Builder request : List.of(
+                AppendCopiesRequest.newBuilder().addAllBatches(Collections.nCopies(count, ByteString.EMPTY)),
+                AppendCopiesRequest.newBuilder().setPartition(nested))) {
+            assertThatThrownBy(() -> server.broker().appendCopies(request.build()))
+                    .hasMessageContainingAll("RESOURCE_EXHAUSTED", "repeated or unknown fields");
+        }
     }
 
     @Test

@@ -287,6 +287,15 @@ class FetchSessionProperties {
                 .isEqualTo(new FetchSessions.Refused(Errors.FETCH_SESSION_ID_NOT_FOUND));
     }
 
+    @Example
+    void aNameThatNoTopicCanHaveCountsByItsLength() {
+        FetchRequestData request = next(0, 0)
+                .setTopics(List.of(
+                        new FetchTopic().setTopic("x".repeat(30_000)).setPartitions(List.of(new FetchPartition()))));
+
+        assertThat(sessions.idOf((FetchSession) sessions.begin(request, false))).isZero();
+    }
+
     private static FetchRequestData next(int session, int epoch) {
         return new FetchRequestData().setSessionId(session).setSessionEpoch(epoch);
     }

@@ -26,6 +26,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -47,6 +49,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
@@ -253,6 +256,48 @@ class KafkaConnectionTest {
 
         assertThat(producing.partition.heldBack()).isEqualTo(1);
         assertThat(client.config().isAutoRead()).isTrue();
+    }
+
+    @Test
+    void theEntriesOfARequestCountUntilItsWorkIsDoneEvenAfterADisconnect() {
+        List<CompletableFuture<MetadataResponseData>> started = new ArrayList<>();
+        apis.serve(ApiKeys.METADATA, (context, request) -> {
+            started.add(new CompletableFuture<>());
+            return started.get(started.size() - 1);
+        });
+        var data = new MetadataRequestData()
+                .setTopics(Collections.nCopies(2_000, new MetadataRequestData.MetadataRequestTopic().setName("")));
+
+        List<EmbeddedChannel> clients =
+                Stream.generate(() -> connect(memory)).limit(3).toList();
+        clients.forEach(client -> client.writeInbound(framed(new MetadataRequest(data, (short) 1))));
+        clients.get(0).close();
+        assertThat(started).as("one within the capacity, and the overdraft").hasSize(2);
+
+        started.get(0).complete(new MetadataResponseData());
+        assertThat(started).hasSize(3);
+        started.forEach(response -> response.complete(new MetadataResponseData()));
+        clients.forEach(EmbeddedChannel::runPendingTasks);
+        assertThat(clients.get(2).outboundMessages()).hasSize(1);
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
+    void aTransactionalBatchWithoutItsTransactionalIdIsRefused() throws NodeStartException {
+        Producing producing = producing();
+        EmbeddedChannel client = connect(memory);
+        var data = new ProduceRequestData().setAcks((short) -1);
+        data.topicData()
+                .add(new TopicProduceData()
+                        .setTopicId(KafkaBackend.uuid(producing.topic.id()))
+                        .setPartitionData(List.of(new PartitionProduceData()
+                                .setRecords(MemoryRecords.withTransactionalRecords(
+                                        Compression.NONE, 7, (short) 0, 0, new SimpleRecord(new byte[1]))))));
+
+        client.writeInbound(framed(new ProduceRequest(data, ApiKeys.PRODUCE.latestVersion())));
+
+        assertThat(errors(client)).containsExactly(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+        assertThat(producing.partition.appends).isEmpty();
     }
 
     @Test

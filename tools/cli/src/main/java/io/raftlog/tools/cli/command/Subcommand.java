@@ -23,6 +23,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
@@ -74,15 +76,20 @@ public abstract class Subcommand implements Callable<Integer> {
 
     /** Prints a message on standard error. */
     public final void say(String line) {
-        stdio().err().println(line);
+        stdio().err().println(escaped(line));
     }
 
     /** Prints a line of the result, unless the output is JSON or YAML. */
     protected final void print(String line) {
         if (global().output.isText()) {
-            stdio().out().line(line);
+            stdio().out().line(escaped(line));
             stdio().out().flush();
         }
+    }
+
+    /** Escapes control characters other than line feeds, because a message may quote an id that a client chose. */
+    private static String escaped(String text) {
+        return Stream.of(text.split("\n", -1)).map(Names::escaped).collect(Collectors.joining("\n"));
     }
 
     /** Prints a list. In place of an empty table, prints {@code hint} on standard error. */

@@ -41,7 +41,7 @@ public final class ServerCommand {
                 "With -Draftlog.log.format=json each line is a JSON object. Such options go into $RAFTLOG_JAVA_OPTS."
             })
     static final class Start extends Subcommand {
-        /** The formats that {@code logback-server.xml} defines. */
+        /** The formats of {@code NodeLogEncoder}. */
         private static final Set<String> LOG_FORMATS = Set.of("text", "json");
 
         private static final List<String> LOG_LEVELS = List.of("ERROR", "WARN", "INFO", "DEBUG", "TRACE");

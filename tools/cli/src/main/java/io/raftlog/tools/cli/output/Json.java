@@ -23,6 +23,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import io.raftlog.protocol.Names;
 import java.io.IOException;
 import java.util.List;
 
@@ -72,13 +73,13 @@ public final class Json {
 
     /** Formats a value as JSON on one line. */
     public static String line(Object value) {
-        return write(MAPPER, value);
+        return Names.escapedJson(write(MAPPER, value));
     }
 
     /** Formats a value as indented JSON. */
     public static String indented(Object value) {
         try {
-            return MAPPER.writer(INDENTED).writeValueAsString(value);
+            return Names.escapedJson(MAPPER.writer(INDENTED).writeValueAsString(value));
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("cannot write " + value.getClass() + " as JSON", e);
         }

@@ -1,0 +1,47 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.protocol.ErrorCode;
+import java.util.Map;
+
+/**
+ * Bounds the settings of all topics and groups, which every node keeps in its heap. A value may have 32 KiB, so the
+ * limits on the number of topics and groups do not bound them. Deleting settings or topics frees the space.
+ */
+final class ConfigCapacity {
+    static final long MAX_CHARACTERS = 16 << 20;
+
+    /** The settings of one topic or group that are always accepted. */
+    private static final long ORDINARY_CHARACTERS = 512;
+
+    private ConfigCapacity() {}
+
+    /** Throws {@link RequestException} if the settings of a topic or group would grow beyond the cluster's limit. */
+    static void require(MetadataImage image, String name, Map<String, String> before, Map<String, String> after) {
+        long size = size(name, after);
+        if (size <= ORDINARY_CHARACTERS || size <= size(name, before)) {
+            return;
+        }
+        long topics = image.topics().values().stream()
+                .mapToLong(topic -> size(topic.name(), topic.configs()))
+                .sum();
+        long groups = image.groupConfigs().byGroup().entrySet().stream()
+                .mapToLong(group -> size(group.getKey(), group.getValue()))
+                .sum();
+        if (topics + groups + size - size(name, before) > MAX_CHARACTERS) {
+            throw new RequestException(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "the settings of all topics and groups would exceed " + MAX_CHARACTERS + " characters",
+                    "use shorter values, or remove long settings that are unused: raftlog topic describe TOPIC");
+        }
+    }
+
+    private static long size(String name, Map<String, String> configs) {
+        return configs.entrySet().stream()
+                        .mapToLong(config -> config.getKey().length()
+                                + (long) config.getValue().length())
+                        .sum()
+                + (configs.isEmpty() ? 0 : name.length());
+    }
+}

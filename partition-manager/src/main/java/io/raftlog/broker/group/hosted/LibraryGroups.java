@@ -1,0 +1,128 @@
+package io.raftlog.broker.group.hosted;
+
+import io.raftlog.metadata.MetadataImage;
+import java.lang.reflect.Field;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+import org.apache.kafka.coordinator.group.GroupMetadataManager;
+import org.apache.kafka.coordinator.group.classic.ClassicGroup;
+import org.apache.kafka.coordinator.group.classic.ClassicGroupMember;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.Subtopology;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.TopicInfo;
+import org.apache.kafka.coordinator.group.streams.StreamsGroup;
+import org.apache.kafka.coordinator.group.streams.StreamsTopology;
+
+/**
+ * Measures the state of the Kafka library that no record shows: the members of classic groups, which are written only
+ * when a rebalance completes, and the tasks of streams groups. The library has no accessor for its groups, so this class
+ * reads a private field.
+ *
+ * <p>Confined to the coordinator's thread.
+ */
+final class LibraryGroups {
+    /** A classic member without its strings and metadata. */
+    static final int MEMBER_BYTES = 2 * RecordCosts.MEMBER_BYTES;
+
+    private final GroupMetadataManager groups;
+
+    /** The largest cost of a pending member (KIP-394), whose id the library does not reveal. */
+    private long pendingMemberBytes;
+
+    LibraryGroups(GroupCoordinatorShard library) {
+        try {
+            Field field = GroupCoordinatorShard.class.getDeclaredField("groupMetadataManager");
+            field.setAccessible(true);
+            groups = (GroupMetadataManager) field.get(library);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this version of Kafka's coordinator library is not supported", e);
+        }
+    }
+
+    int count() {
+        return groups.groupIds().size();
+    }
+
+    boolean exists(String groupId) {
+        return groups.groupIds().contains(groupId);
+    }
+
+    /** Estimates the heap that a join takes, and remembers it in case the member stays pending. */
+    long bytesOfJoin(String clientId, JoinGroupRequestData request) {
+        long bytes = bytesOfMember(request.groupId(), clientId, Optional.ofNullable(request.groupInstanceId()));
+        pendingMemberBytes = Math.max(pendingMemberBytes, bytes);
+        return bytes + request.protocolType().length() + bytesOf(request.protocols());
+    }
+
+    /** Estimates the heap of all members of classic groups. It visits every group. */
+    long bytesOfClassicMembers() {
+        long bytes = 0;
+        long pending = 0;
+        for (String groupId : groups.groupIds()) {
+            if (groups.group(groupId) instanceof ClassicGroup group) {
+                pending += group.numPendingJoinMembers();
+                for (ClassicGroupMember member : group.allMembers()) {
+                    bytes += bytesOfMember(groupId, member.clientId(), member.groupInstanceId())
+                            + member.protocolType().length()
+                            + bytesOf(member.supportedProtocols());
+                }
+            }
+        }
+        bytes += pending * pendingMemberBytes;
+        pendingMemberBytes = pending == 0 ? 0 : pendingMemberBytes;
+        return bytes;
+    }
+
+    /** The member id repeats the client id or the instance id, and the key of the member's timer repeats both ids. */
+    private static long bytesOfMember(String groupId, String clientId, Optional<String> instanceId) {
+        return MEMBER_BYTES
+                + 2L * groupId.length()
+                + 4L * (clientId.length() + instanceId.orElse("").length());
+    }
+
+    private static long bytesOf(Collection<JoinGroupRequestProtocol> protocols) {
+        long bytes = 0;
+        int topics = 0;
+        for (JoinGroupRequestProtocol protocol : protocols) {
+            byte[] metadata = protocol.metadata();
+            bytes += RecordCosts.TOPIC_BYTES + protocol.name().length() + metadata.length;
+            // A consumer's metadata begins with its version and its number of topics. The library parses one protocol.
+            if (metadata.length >= Short.BYTES + Integer.BYTES) {
+                int announced = ByteBuffer.wrap(metadata).getInt(Short.BYTES);
+                topics = Math.max(topics, announced <= metadata.length / Short.BYTES ? announced : 0);
+            }
+        }
+        return bytes + (long) topics * RecordCosts.TOPIC_BYTES / 2;
+    }
+
+    /** The number of tasks that the library would assign for a heartbeat, given the topics that exist now. */
+    long tasks(StreamsGroupHeartbeatRequestData request, MetadataImage image) {
+        Optional<StreamsTopology> stored =
+                exists(request.groupId()) && groups.group(request.groupId()) instanceof StreamsGroup group
+                        ? group.topology()
+                        : Optional.empty();
+        return Stream.concat(
+                        stored.stream(),
+                        Stream.ofNullable(request.topology()).map(StreamsTopology::fromHeartbeatRequest))
+                .mapToLong(topology -> topology.subtopologies().values().stream()
+                        .mapToLong(subtopology -> tasks(subtopology, image))
+                        .sum())
+                .max()
+                .orElse(0);
+    }
+
+    private static long tasks(Subtopology subtopology, MetadataImage image) {
+        return Stream.concat(
+                        subtopology.sourceTopics().stream(),
+                        subtopology.repartitionSourceTopics().stream().map(TopicInfo::name))
+                .flatMap(name -> image.topic(name).stream())
+                .mapToLong(topic -> topic.partitions().size())
+                .max()
+                .orElse(0);
+    }
+}

@@ -1,0 +1,132 @@
+package io.raftlog.broker.group.hosted;
+
+import java.util.List;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataValue;
+import org.apache.kafka.coordinator.group.generated.ConsumerGroupRegularExpressionValue;
+import org.apache.kafka.coordinator.group.generated.GroupMetadataValue;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
+import org.apache.kafka.coordinator.group.generated.StreamsGroupMemberMetadataValue;
+import org.apache.kafka.timeline.SnapshotRegistry;
+import org.apache.kafka.timeline.TimelineHashMap;
+import org.apache.kafka.timeline.TimelineLong;
+
+/**
+ * Estimates the heap that the coordinator's records take, in the group log and as objects of the Kafka library. The
+ * estimate counts list entries as well as bytes, because a topic name of three bytes takes hundreds as objects. It is
+ * rolled back together with the library's state.
+ *
+ * <p>Confined to the coordinator's thread.
+ */
+final class RecordCosts {
+    /** A member's objects and timers, without its strings. */
+    static final int MEMBER_BYTES = 1_024;
+
+    /** The entries of one topic name in the sets and maps of a subscription. */
+    static final int TOPIC_BYTES = 200;
+
+    private static final int RECORD_BYTES = 200;
+
+    /** The bytes of a record are in the group log, in the library's state and in this index. */
+    private static final int COPIES = 3;
+
+    /** The expansion of records that consist of small numbers, which become entries of several sets. */
+    private static final int NUMBER_EXPANSION = 24;
+
+    /** The part of an offset's cost that {@code group.max.offsets} bounds. Most offsets need no entry here. */
+    private static final int OFFSET_ALLOWANCE = RECORD_BYTES + 384;
+
+    private record Pending(long producerId, ApiMessage key) {}
+
+    private final TimelineHashMap<Object, Long> costs;
+    private final TimelineLong total;
+
+    RecordCosts(SnapshotRegistry registry) {
+        costs = new TimelineHashMap<>(registry, 0);
+        total = new TimelineLong(registry);
+    }
+
+    long bytes() {
+        return total.get();
+    }
+
+    void replay(CoordinatorRecord record) {
+        set(keyOf(record), storedCost(record));
+    }
+
+    /** Counts an offset of an open transaction, which no other limit bounds. */
+    void addPending(long producerId, CoordinatorRecord offset) {
+        set(new Pending(producerId, offset.key()), MEMBER_BYTES + cost(offset));
+    }
+
+    void removePending(long producerId, ApiMessage key) {
+        set(new Pending(producerId, key), 0);
+    }
+
+    /** By how much these records would increase {@link #bytes}; negative if they free memory. */
+    long growth(List<CoordinatorRecord> records) {
+        return records.stream()
+                .mapToLong(record -> storedCost(record) - costs.getOrDefault(keyOf(record), 0L))
+                .sum();
+    }
+
+    private void set(Object key, long cost) {
+        Long before = cost == 0 ? costs.remove(key) : costs.put(key, cost);
+        long change = cost - (before == null ? 0 : before);
+        if (change != 0) {
+            total.set(total.get() + change);
+        }
+    }
+
+    private static Object keyOf(CoordinatorRecord record) {
+        return GroupNote.is(record) ? GroupNote.keyOf(record) : record.key();
+    }
+
+    private static long storedCost(CoordinatorRecord record) {
+        return record.key() instanceof OffsetCommitKey ? Math.max(0, cost(record) - OFFSET_ALLOWANCE) : cost(record);
+    }
+
+    private static long cost(CoordinatorRecord record) {
+        if (record.value() == null) {
+            return 0;
+        }
+        ApiMessage value = record.value().message();
+        if (record.key() instanceof OffsetCommitKey key && value instanceof OffsetCommitValue offset) {
+            return RECORD_BYTES
+                    + (long) COPIES
+                            * (key.group().length()
+                                    + key.topic().length()
+                                    + offset.metadata().length());
+        } else if (GroupNote.is(record)) {
+            return RECORD_BYTES
+                    + (long) COPIES * (((GroupNote) record.key()).bytes().length + ((GroupNote) value).bytes().length);
+        }
+        long valueBytes = size(value, record.value().version());
+        long bytes = RECORD_BYTES + COPIES * (size(record.key(), record.key().highestSupportedVersion()) + valueBytes);
+        if (value instanceof ConsumerGroupMemberMetadataValue member) {
+            return bytes
+                    + MEMBER_BYTES
+                    + (long) TOPIC_BYTES * member.subscribedTopicNames().size();
+        } else if (value instanceof StreamsGroupMemberMetadataValue member) {
+            return bytes
+                    + MEMBER_BYTES
+                    + (long) TOPIC_BYTES * member.clientTags().size();
+        } else if (value instanceof ConsumerGroupRegularExpressionValue pattern) {
+            return bytes + (long) TOPIC_BYTES * pattern.topics().size();
+        }
+        // The members of classic groups are counted by LibraryGroups.
+        return value instanceof GroupMetadataValue ? bytes : bytes + NUMBER_EXPANSION * valueBytes;
+    }
+
+    private static long size(ApiMessage message, short version) {
+        try {
+            return message.size(new ObjectSerializationCache(), version);
+        } catch (RuntimeException tooLong) {
+            // The record cannot be serialized, so its write fails and is rolled back.
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package io.raftlog.broker.listener.kafka;
+
+import io.raftlog.broker.api.AppendOrder;
+import io.raftlog.broker.listener.kafka.RequestFrames.Frame;
+import io.raftlog.broker.runtime.ListEntries;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.RequestContext;
+
+/**
+ * A request that a network thread does not parse: it has long lists, its answer lists the whole node, or there is no
+ * memory for its entries yet. It waits for that memory, and is then parsed and started on a bulk thread.
+ *
+ * <p>Thread-safe.
+ */
+final class BulkRequest {
+    private static final int INLINE_ENTRIES = 8_192;
+
+    /** Each entry of an administrative request is a proposal or a description. */
+    private static final int INLINE_ADMIN_ENTRIES = 64;
+
+    private final RequestContext context;
+    private final Frame frame;
+    private final int maxEntries;
+    private final CompletableFuture<Void> disconnected = new CompletableFuture<>();
+
+    /** @param maxEntries an upper bound for the request's entries */
+    BulkRequest(RequestContext context, Frame frame, int maxEntries) {
+        this.context = context;
+        this.frame = frame;
+        this.maxEntries = maxEntries;
+    }
+
+    /** The number of entries up to which a network thread handles a request; negative if it never does. */
+    static int inlineEntries(ApiKeys key) {
+        return switch (key) {
+            case LIST_TRANSACTIONS, DESCRIBE_PRODUCERS, DESCRIBE_LOG_DIRS, LIST_PARTITION_REASSIGNMENTS -> -1;
+            case DESCRIBE_CONFIGS,
+                    ALTER_CONFIGS,
+                    INCREMENTAL_ALTER_CONFIGS,
+                    CREATE_TOPICS,
+                    CREATE_PARTITIONS,
+                    DELETE_TOPICS,
+                    ALTER_PARTITION_REASSIGNMENTS -> INLINE_ADMIN_ENTRIES;
+            default -> INLINE_ENTRIES;
+        };
+    }
+
+    /**
+     * Starts the request. The frame's memory must not be released before the result completes.
+     *
+     * @param onUnreadable receives the reason if the request cannot be parsed; the reply then closes the connection
+     */
+    CompletableFuture<Reply> start(KafkaApis apis, AppendOrder order, Consumer<String> onUnreadable) {
+        long baseBytes = frame.memory().bytes();
+        long bytes = baseBytes + ListEntries.bytes(maxEntries - ListEntries.FREE);
+        var reserved = new CompletableFuture<Void>();
+        if (frame.memory().reserve(bytes, bytes, () -> reserved.complete(null))) {
+            reserved.complete(null);
+        }
+        return reserved.thenCompose(granted -> apis.bulk().supply(BulkRequest.class, () -> {
+                    if (disconnected.isDone()) {
+                        return CompletableFuture.completedFuture(Reply.NONE);
+                    }
+                    RequestParser.Parsed parsed;
+                    try {
+                        parsed = RequestParser.parse(context, frame.bytes(), ListEntries.MAX);
+                    } catch (RuntimeException e) {
+                        onUnreadable.accept(String.valueOf(e.getMessage()));
+                        return CompletableFuture.completedFuture(Reply.CLOSE);
+                    }
+                    frame.memory().resize(baseBytes + ListEntries.bytes(parsed.entries() - ListEntries.FREE));
+                    return handle(apis, new KafkaRequest(context, parsed.body(), order));
+                }))
+                .thenCompose(reply -> reply);
+    }
+
+    private CompletableFuture<Reply> handle(KafkaApis apis, KafkaRequest request) {
+        CompletableFuture<Reply> reply = apis.handle(List.of(request)).get(0);
+        if (request.endsWithConnection()) {
+            disconnected.thenRun(() -> reply.cancel(false));
+        }
+        return reply.exceptionally(request::failed);
+    }
+
+    /** Skips the request if it has not started, and cancels it if it {@link KafkaRequest#endsWithConnection}. */
+    void onDisconnect() {
+        disconnected.complete(null);
+    }
+}

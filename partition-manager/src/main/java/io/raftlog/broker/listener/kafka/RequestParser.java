@@ -1,0 +1,96 @@
+package io.raftlog.broker.listener.kafka;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.RequestContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses the body of any request, and stops at a limit on its list entries. One byte on the wire can become a hundred
+ * bytes of objects, so the size of a request does not bound its cost. Unknown tagged fields are skipped, because the
+ * coordinator and the fetch sessions keep parts of requests.
+ *
+ * <p>Kafka's generated code calls {@link #remaining} once for each list, between reading its length and reading its
+ * entries. That call counts the entries, before any of them is allocated. {@code RequestParserTest} checks this for
+ * every list of every request.
+ *
+ * <p>An instance parses one request on one thread.
+ */
+final class RequestParser extends ByteBufferAccessor {
+    /** Kafka's keyed lists use linear probing, so a list of equal keys takes quadratic time to parse or to answer. */
+    static final int MAX_LIST_ENTRIES = 32_768;
+
+    /** A request and its number of entries. The count may include one more for each list. */
+    record Parsed(AbstractRequest body, int entries) {}
+
+    /** A request has too many entries. It has no stack trace, because it is an expected result. */
+    static final class TooManyEntriesException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        TooManyEntriesException(String message) {
+            super(message, null, false, false);
+        }
+    }
+
+    private final int maxEntries;
+    private int lastLength;
+    private int entries;
+
+    private RequestParser(ByteBuffer body, int maxEntries) {
+        super(body);
+        this.maxEntries = maxEntries;
+    }
+
+    /**
+     * @param body the bytes after the header; its position does not change
+     * @throws TooManyEntriesException beyond {@code maxEntries} or {@link #MAX_LIST_ENTRIES}
+     * @throws RuntimeException if the bytes are not a request
+     */
+    static Parsed parse(RequestContext context, ByteBuffer body, int maxEntries) {
+        if (!context.header.isApiVersionSupported()) {
+            // ApiVersions of a newer client is answered without reading its body (KIP-511).
+            return new Parsed(context.parseRequest(body.duplicate()).request, 0);
+        }
+        var parser = new RequestParser(body.duplicate(), maxEntries);
+        AbstractRequest request =
+                AbstractRequest.parseRequest(context.header.apiKey(), context.header.apiVersion(), parser).request;
+        return new Parsed(request, parser.entries);
+    }
+
+    @Override
+    public int readInt() {
+        lastLength = super.readInt();
+        return lastLength;
+    }
+
+    @Override
+    public int readUnsignedVarint() {
+        lastLength = super.readUnsignedVarint();
+        return lastLength;
+    }
+
+    @Override
+    public int remaining() {
+        int length = Math.max(0, lastLength);
+        lastLength = 0;
+        if (length > MAX_LIST_ENTRIES + 1) {
+            throw new TooManyEntriesException("a list has more than " + MAX_LIST_ENTRIES + " entries");
+        }
+        entries += length;
+        if (entries > maxEntries) {
+            throw new TooManyEntriesException("its lists have more than " + maxEntries + " entries");
+        }
+        return super.remaining();
+    }
+
+    @Override
+    public @Nullable List<RawTaggedField> readUnknownTaggedField(
+            @Nullable List<RawTaggedField> fields, int tag, int size) {
+        buffer().position(buffer().position() + Objects.checkIndex(size, buffer().remaining() + 1));
+        return fields;
+    }
+}

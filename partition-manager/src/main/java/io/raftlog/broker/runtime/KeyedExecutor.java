@@ -1,0 +1,54 @@
+package io.raftlog.broker.runtime;
+
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * Runs the tasks of each key one at a time, in their order. Only one task of a key is in the executor's queue, so the
+ * keys take turns, and a long queue of one key does not delay the others.
+ *
+ * <p>Thread-safe.
+ */
+public final class KeyedExecutor {
+    private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+
+    private final Executor executor;
+    /** For each key with unfinished tasks, completes when the last of them has finished. */
+    private final Map<Object, CompletableFuture<?>> tails = new ConcurrentHashMap<>();
+
+    public KeyedExecutor(Executor executor) {
+        this.executor = executor;
+    }
+
+    /** The threads, for a task that continues after a wait. */
+    public Executor executor() {
+        return executor;
+    }
+
+    /** Whether the key has no unfinished task. */
+    public boolean isIdle(Object key) {
+        return !tails.containsKey(key);
+    }
+
+    /** Starts a task once the futures of the key's earlier tasks have completed. Cancelling the result has no effect. */
+    public <R> CompletableFuture<R> submit(Object key, Supplier<CompletableFuture<R>> task) {
+        CompletableFuture<Void> finished = new CompletableFuture<>();
+        CompletableFuture<?> tail = tails.put(key, finished);
+        return (tail == null ? DONE : tail)
+                .thenComposeAsync(previous -> task.get(), executor)
+                .whenComplete((result, failure) -> {
+                    tails.remove(key, finished);
+                    finished.complete(null);
+                })
+                // A cancelled stage skips its action, which would block the key forever.
+                .copy();
+    }
+
+    /** Like {@link #submit}, for a task that does not wait. */
+    public <R> CompletableFuture<R> supply(Object key, Supplier<R> task) {
+        return submit(key, () -> CompletableFuture.completedFuture(task.get()));
+    }
+}

@@ -1,0 +1,159 @@
+package io.raftlog.broker.runtime;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.PatternLayout;
+import ch.qos.logback.classic.encoder.JsonEncoder;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.encoder.EncoderBase;
+import io.raftlog.protocol.Names;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Formats a node's log as text or JSON, so that no caller can forge or flood it. Messages and exceptions quote ids that
+ * clients choose.
+ *
+ * <p>In text, only the first line of an event begins with a timestamp, and control characters are escaped. Each logger
+ * that callers can trigger has a rate limit for each level, so that a flood does not roll other events out of the files.
+ *
+ * <p>Logback configures an instance before it uses it; it is thread-safe from then on.
+ */
+public final class NodeLogEncoder extends EncoderBase<ILoggingEvent> {
+    static final int BURST_BYTES = 2 << 20;
+    private static final int BYTES_PER_MS = 1;
+
+    /** A logger that has reached its limit is silent until it may write this much again, about a minute later. */
+    private static final int RESUME_BYTES = 64 << 10;
+
+    private static final List<String> LIMITED_LOGGERS = List.of(
+            "org.apache.kafka.",
+            "io.grpc.",
+            "io.netty.",
+            "io.raftlog.broker.api.",
+            "io.raftlog.broker.group.",
+            "io.raftlog.broker.listener.",
+            "io.raftlog.raft.transport.PeerListener");
+
+    private static final String INDENT = "    ";
+
+    /** The token bucket of one logger and level. */
+    private static final class Bucket {
+        long bytes = BURST_BYTES;
+        long refilledMs;
+        long dropped;
+    }
+
+    private final Map<String, Bucket> buckets = new HashMap<>();
+    private final PatternLayout prefix = new PatternLayout();
+    private @Nullable JsonEncoder json;
+
+    public NodeLogEncoder() {
+        setPrefix("%d{\"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'\",UTC} %-5level [%thread] %logger{30}:");
+    }
+
+    /** Sets the Logback pattern for the text before the message. */
+    public void setPrefix(String pattern) {
+        prefix.setPattern(pattern + " %nopex");
+    }
+
+    /** @param format {@code text} or {@code json} */
+    public void setFormat(String format) {
+        json = format.equals("json") ? new JsonEncoder() : null;
+    }
+
+    @Override
+    public void start() {
+        prefix.setContext(context);
+        prefix.start();
+        if (json != null) {
+            json.setWithFormattedMessage(true);
+            json.setWithMessage(false);
+            json.setWithArguments(false);
+            json.setWithContext(false);
+            json.setWithSequenceNumber(false);
+            json.setWithNanoseconds(false);
+            json.setContext(context);
+            json.start();
+        }
+        super.start();
+    }
+
+    @Override
+    public byte[] encode(ILoggingEvent event) {
+        boolean limited = event.getLevel().isGreaterOrEqual(Level.INFO)
+                && LIMITED_LOGGERS.stream().anyMatch(event.getLoggerName()::startsWith);
+        return GroupNames.LOG
+                .replaceIn(limited ? withinLimit(event) : format(event))
+                .getBytes(StandardCharsets.UTF_8);
+    }
+
+    private synchronized String withinLimit(ILoggingEvent event) {
+        String source = event.getLevel() + " events of " + event.getLoggerName();
+        Bucket bucket = buckets.computeIfAbsent(source, none -> new Bucket());
+        long elapsedMs = Math.max(0, event.getTimeStamp() - bucket.refilledMs);
+        bucket.refilledMs = event.getTimeStamp();
+        bucket.bytes = Math.min(BURST_BYTES, bucket.bytes + elapsedMs * BYTES_PER_MS);
+        if (bucket.bytes < (bucket.dropped > 0 ? RESUME_BYTES : 1)) {
+            return bucket.dropped++ > 0 ? "" : note(event, "dropping " + source + ": their rate limit is reached");
+        }
+        String text =
+                (bucket.dropped > 0 ? note(event, "dropped " + bucket.dropped + " " + source) : "") + format(event);
+        bucket.dropped = 0;
+        bucket.bytes = Math.max(-BURST_BYTES, bucket.bytes - text.length());
+        return text;
+    }
+
+    private String note(ILoggingEvent cause, String message) {
+        var logger = ((LoggerContext) context).getLogger(NodeLogEncoder.class);
+        var note = new LoggingEvent(logger.getName(), logger, Level.INFO, message, null, null);
+        note.setInstant(cause.getInstant());
+        note.setMDCPropertyMap(Map.of());
+        return format(note);
+    }
+
+    private String format(ILoggingEvent event) {
+        if (json != null) {
+            return Names.escapedJson(new String(json.encode(event), StandardCharsets.UTF_8));
+        }
+        var text = new StringBuilder(Names.escaped(prefix.doLayout(event)));
+        String indent = "";
+        for (String line : String.valueOf(event.getFormattedMessage()).split("\n", -1)) {
+            text.append(indent).append(escapedExceptTabs(line)).append('\n');
+            indent = INDENT;
+        }
+        if (event.getThrowableProxy() != null) {
+            indent = "";
+            for (String line :
+                    ThrowableProxyUtil.asString(event.getThrowableProxy()).split("\n", 0)) {
+                boolean ofTrace = line.startsWith("\t") || line.startsWith("Caused by: ");
+                text.append(ofTrace ? "" : indent)
+                        .append(escapedExceptTabs(line))
+                        .append('\n');
+                indent = INDENT;
+            }
+        }
+        return text.toString();
+    }
+
+    private static String escapedExceptTabs(String line) {
+        return Stream.of(line.split("\t", -1)).map(Names::escaped).collect(Collectors.joining("\t"));
+    }
+
+    @Override
+    public byte[] headerBytes() {
+        return new byte[0];
+    }
+
+    @Override
+    public byte[] footerBytes() {
+        return new byte[0];
+    }
+}

@@ -1,0 +1,71 @@
+package io.raftlog.broker.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class NodeLogEncoderTest {
+    private static final String CALLERS = "org.apache.kafka.coordinator.Groups";
+    private static final String FORGED =
+            "x\n2030-01-01T00:00:00.000Z ERROR [main] a: b\r\u001b[2J\u009b\u2028\u202e\n{\"level\":1}";
+
+    private final LoggerContext context = new LoggerContext();
+    private final NodeLogEncoder encoder = new NodeLogEncoder();
+
+    @ParameterizedTest
+    @ValueSource(strings = {"text", "json"})
+    void anIdBeginsNoLineAndControlsNoTerminal(String format) {
+        start(format);
+        var failure = new IllegalStateException(FORGED, new IllegalArgumentException(FORGED));
+        failure.addSuppressed(new IllegalArgumentException(FORGED));
+
+        String text = encode(CALLERS, Level.ERROR, FORGED, failure, 0);
+
+        assertThat(text).endsWith("\n").doesNotContainPattern("[\\p{Cc}\\u2028\\u202e&&[^\\n\\t]]");
+        assertThat(text.lines().filter(line -> line.matches("[\\d{].*"))).hasSize(1);
+        assertThat(text).contains("IllegalArgumentException", "anIdBeginsNoLine");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"text", "json"})
+    void aFloodIsCutOffAndCountedAndHidesNothingElse(String format) {
+        start(format);
+        String message = "x".repeat(10_000);
+
+        List<String> written = IntStream.range(0, 500)
+                .mapToObj(ms -> encode(CALLERS, Level.INFO, message, null, ms))
+                .toList();
+
+        long dropped = written.stream().filter(text -> !text.contains(message)).count();
+        assertThat(String.join("", written).length()).isLessThan(NodeLogEncoder.BURST_BYTES + 20_000);
+        assertThat(written).filteredOn(text -> text.contains("dropping INFO")).hasSize(1);
+        assertThat(encode(CALLERS, Level.ERROR, "failed", null, 500)).contains("failed");
+        assertThat(encode("io.raftlog.broker.Node", Level.INFO, "stops", null, 500))
+                .contains("stops");
+        assertThat(encode(CALLERS, Level.INFO, "again", null, 100_000))
+                .contains("dropped " + dropped + " INFO", "again");
+    }
+
+    private void start(String format) {
+        encoder.setContext(context);
+        encoder.setFormat(format);
+        encoder.start();
+    }
+
+    private String encode(String logger, Level level, String message, @Nullable Throwable failure, long atMs) {
+        var event = new LoggingEvent(logger, context.getLogger(logger), level, message, failure, null);
+        event.setInstant(Instant.ofEpochMilli(atMs));
+        event.setMDCPropertyMap(Map.of());
+        return new String(encoder.encode(event), StandardCharsets.UTF_8);
+    }
+}
