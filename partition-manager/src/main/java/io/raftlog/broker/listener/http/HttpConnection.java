@@ -1,5 +1,7 @@
 package io.raftlog.broker.listener.http;
 
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.ChannelOption;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -61,11 +63,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         this.pages = pages;
     }
 
-    /** @param pages renders the page of a path; its future never fails */
+    /** @param pages renders the page of a path; its future completes on the event loop, and never fails */
     static void addTo(
             Channel channel, Slot slot, MemoryPool responses, Function<String, CompletableFuture<HttpPage>> pages) {
-        channel.pipeline()
-                .addLast(new Decoder(), new HttpResponseEncoder(), new HttpConnection(slot, responses, pages));
+        // Tools such as netcat close their side of the connection before they read the response.
+        channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+        channel.pipeline().addLast(new Decoder(), new HttpResponseEncoder(), new HttpConnection(slot, responses, pages));
     }
 
     /** Netty limits the size of the headers to 8 KiB, but not their number, and each takes a hundred bytes of heap. */
@@ -117,10 +120,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             }
         });
         boolean hasBody = !request.method().equals(HttpMethod.HEAD);
-        // The callback refers to the connection only until it closes, however long the page takes.
-        var response = new CompletableFuture<HttpPage>();
-        pageFor(request).thenAccept(response::complete);
-        response.thenAcceptAsync(page -> send(context, page, hasBody), context.executor());
+        CompletableFuture<HttpPage> response = pageFor(request);
+        response.thenAccept(page -> send(context, page, hasBody));
         context.channel().closeFuture().addListener(closed -> response.cancel(false));
     }
 
@@ -154,6 +155,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             Lease unread = responses.lease(slot.address(), () -> BoundedAcceptor.abort(context.channel()));
             unread.resize(body.length);
             written.addListener(done -> unread.release());
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof ChannelInputShutdownEvent && !hasRequest) {
+            context.close();
         }
     }
 

@@ -1,5 +1,9 @@
 package io.raftlog.broker.listener.http;
 
+import java.util.concurrent.TimeoutException;
+import java.util.List;
+import java.util.HashSet;
+import java.util.Set;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -45,28 +49,41 @@ public final class HttpListener implements AutoCloseable {
     private final class Page {
         private final String path;
         private final Supplier<CompletableFuture<HttpPage>> source;
-        private CompletableFuture<HttpPage> latest = CompletableFuture.completedFuture(HttpPage.text(500, ""));
+        private final Set<CompletableFuture<HttpPage>> callers = new HashSet<>();
+        private boolean rendering;
 
         Page(String path, Supplier<CompletableFuture<HttpPage>> source) {
             this.path = path;
             this.source = source;
         }
 
+        /** A caller that cancels its future leaves nothing behind, however long the page takes. */
         CompletableFuture<HttpPage> render() {
-            if (latest.isDone()) {
-                latest = CompletableFuture.supplyAsync(source, renderers)
+            var caller = new CompletableFuture<HttpPage>();
+            callers.add(caller);
+            caller.whenComplete((page, cancelled) -> callers.remove(caller));
+            if (!rendering) {
+                rendering = true;
+                CompletableFuture.supplyAsync(source, renderers)
                         .thenCompose(page -> page)
-                        .exceptionally(failure -> {
-                            LOG.error("cannot serve {}", path, failure);
-                            return HttpPage.text(500, "failed: see the node's log");
-                        })
-                        // A page that never completes must not be shared forever.
-                        .completeOnTimeout(
-                                HttpPage.text(503, "timed out"),
-                                HttpConnection.RESPONSE_TIMEOUT.toMillis(),
-                                TimeUnit.MILLISECONDS);
+                        .orTimeout(HttpConnection.RESPONSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                        .exceptionally(this::failed)
+                        .thenAcceptAsync(this::rendered, network);
             }
-            return latest;
+            return caller;
+        }
+
+        private HttpPage failed(Throwable failure) {
+            if (failure instanceof TimeoutException) {
+                return HttpPage.text(503, "timed out");
+            }
+            LOG.error("cannot serve {}", path, failure);
+            return HttpPage.text(500, "failed: see the node's log");
+        }
+
+        private void rendered(HttpPage page) {
+            rendering = false;
+            List.copyOf(callers).forEach(caller -> caller.complete(page));
         }
     }
 

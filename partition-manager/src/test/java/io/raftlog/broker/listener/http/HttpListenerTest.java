@@ -100,6 +100,23 @@ class HttpListenerTest {
     }
 
     @Test
+    void aCallerThatHasClosedItsSideStillGetsTheResponse() throws Exception {
+        var page = new CompletableFuture<HttpPage>();
+        listener.serve("/late", () -> page);
+        try (Socket socket = new Socket("127.0.0.1", listener.address().port())) {
+            socket.setSoTimeout(TIMEOUT_MS);
+            socket.getOutputStream().write("GET /late HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+            socket.shutdownOutput();
+            // The listener has one event loop, which sees the end of the input before it serves a later caller.
+            send(GOOD);
+
+            page.complete(HttpPage.text(200, "late"));
+
+            assertThat(read(socket)).endsWith("late\n");
+        }
+    }
+
+    @Test
     void malformedAndOversizedRequestsAreRefused() throws Exception {
         assertThat(send("\0\1\2\3 nonsense\r\n\r\n")).startsWith("HTTP/1.1 400");
         assertThat(send("GET /page HTTP/1.1\r\nLong: " + "x".repeat(100_000) + "\r\n\r\n"))
