@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The slot of an accepted connection, and the memory of the frame that it is reading. One small frame at a time is
  * admitted even if the pool is exhausted, so that heartbeats and votes never wait for the frames of other connections.
  *
- * <p>Confined to the connection's reader thread, except for {@link #markActive}.
+ * <p>Confined to the connection's reader thread, except for {@link #markActive} and {@link #isUsed}.
  */
 final class ConnectionBudget implements Frame.Memory {
     /** How often a reader that waits for memory checks whether its socket was closed. */
@@ -25,6 +25,7 @@ final class ConnectionBudget implements Frame.Memory {
     private final Runnable close;
     private @Nullable Lease reading;
     private @Nullable Lease exempt;
+    private volatile boolean used;
 
     /** @param close closes the socket */
     ConnectionBudget(Socket socket, Slot slot, MemoryPool memory, Runnable close) {
@@ -77,7 +78,13 @@ final class ConnectionBudget implements Frame.Memory {
 
     /** No connection counts as busy, because a caller could then protect its connections by opening streams. */
     void markActive() {
+        used = true;
         slot.markActive(false);
+    }
+
+    /** Whether a call or a stream has followed the handshake. */
+    boolean isUsed() {
+        return used;
     }
 
     void release() {

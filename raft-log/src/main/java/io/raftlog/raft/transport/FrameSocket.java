@@ -21,6 +21,9 @@ final class FrameSocket implements Closeable {
     static final int CONNECT_TIMEOUT_MS = 1000;
     private static final int BUFFER_BYTES = 64 << 10;
 
+    /** A stranger's frame is too small to need a lease, so strangers cannot compete with nodes for memory. */
+    private static final Frame.Memory HANDSHAKE = FrameSocket::checkHandshakeSize;
+
     private final Socket socket;
     private final DataInputStream in;
     private final FrameWriter writer;
@@ -66,7 +69,7 @@ final class FrameSocket implements Closeable {
     /** Blocks until a whole frame is read. If a failed write closed the connection, throws the write's exception. */
     Frame read() throws IOException {
         try {
-            return read(budget == null ? Frame.Memory.UNLIMITED : budget);
+            return read(budget == null ? Frame.Memory.UNLIMITED : budget.isUsed() ? budget : HANDSHAKE);
         } finally {
             if (budget != null) {
                 budget.takeLease().release();
@@ -84,6 +87,12 @@ final class FrameSocket implements Closeable {
         }
     }
 
+    private static void checkHandshakeSize(int bytes, int total) throws IOException {
+        if (total > Handshake.MAX_BYTES) {
+            throw new IOException("a handshake of " + total + " bytes exceeds " + Handshake.MAX_BYTES);
+        }
+    }
+
     FrameWriter writer() {
         return writer;
     }
@@ -91,7 +100,7 @@ final class FrameSocket implements Closeable {
     /** Like {@link FrameWriter#write}, but throws if the connection is broken. */
     void write(Frame frame) throws IOException {
         writer.write(frame);
-        if (budget != null) {
+        if (budget != null && budget.isUsed()) {
             budget.markActive();
         }
         IOException failure = writeFailure;

@@ -19,7 +19,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  */
 record Handshake(String clusterId, int nodeId, long generation) {
     private static final int PREFIX_BYTES = Integer.BYTES + Long.BYTES;
-    private static final int MAX_BYTES = 1 << 10;
+    static final int MAX_BYTES = 1 << 10;
 
     Frame.Payload toPayload() {
         ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES).putInt(nodeId).putLong(generation);

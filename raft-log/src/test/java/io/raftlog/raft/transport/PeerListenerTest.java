@@ -139,6 +139,27 @@ class PeerListenerTest {
         await().until(() -> budgets.peerFrames().usage().evicted() > 0);
     }
 
+    @Test
+    void aLargeFrameInPlaceOfTheHandshakeClosesTheConnectionUnread() throws Exception {
+        var listener = PeerListener.open(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                socket -> {
+                    throw new IllegalStateException("has read " + socket.read());
+                },
+                budgets);
+        opened.add(listener);
+        Socket stranger = connect(listener);
+        stranger.setSoTimeout(10_000);
+
+        stranger.getOutputStream()
+                .write(ByteBuffer.allocate(13)
+                        .putInt(Frame.MAX_BYTES)
+                        .put(FrameKind.IDENTIFY.id())
+                        .array());
+
+        assertThat(stranger.getInputStream().read()).isEqualTo(-1);
+    }
+
     private PeerConnection node(PeerListener listener) throws IOException {
         PeerConnection node = PeerConnection.to(listener.address(), "n2");
         opened.add(() -> node.close(new IOException("the test is over")));

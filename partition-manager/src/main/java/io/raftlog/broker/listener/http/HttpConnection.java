@@ -1,13 +1,13 @@
 package io.raftlog.broker.listener.http;
 
-import io.netty.channel.socket.ChannelInputShutdownEvent;
-import io.netty.channel.ChannelOption;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.DefaultHttpRequest;
@@ -68,7 +68,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             Channel channel, Slot slot, MemoryPool responses, Function<String, CompletableFuture<HttpPage>> pages) {
         // Tools such as netcat close their side of the connection before they read the response.
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        channel.pipeline().addLast(new Decoder(), new HttpResponseEncoder(), new HttpConnection(slot, responses, pages));
+        channel.pipeline()
+                .addLast(new Decoder(), new HttpResponseEncoder(), new HttpConnection(slot, responses, pages));
     }
 
     /** Netty limits the size of the headers to 8 KiB, but not their number, and each takes a hundred bytes of heap. */
