@@ -11,10 +11,9 @@ import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -49,7 +48,7 @@ public final class HttpListener implements AutoCloseable {
     private final class Page {
         private final String path;
         private final Supplier<CompletableFuture<HttpPage>> source;
-        private final Set<CompletableFuture<HttpPage>> callers = new HashSet<>();
+        private final Map<Object, CompletableFuture<HttpPage>> callers = new HashMap<>();
         private boolean rendering;
 
         Page(String path, Supplier<CompletableFuture<HttpPage>> source) {
@@ -60,8 +59,9 @@ public final class HttpListener implements AutoCloseable {
         /** A caller that cancels its future leaves nothing behind, however long the page takes. */
         CompletableFuture<HttpPage> render() {
             var caller = new CompletableFuture<HttpPage>();
-            callers.add(caller);
-            caller.whenComplete((page, cancelled) -> callers.remove(caller));
+            var key = new Object();
+            callers.put(key, caller);
+            caller.whenComplete((page, cancelled) -> callers.remove(key));
             if (!rendering) {
                 rendering = true;
                 CompletableFuture.supplyAsync(source, renderers)
@@ -83,7 +83,7 @@ public final class HttpListener implements AutoCloseable {
 
         private void rendered(HttpPage page) {
             rendering = false;
-            List.copyOf(callers).forEach(caller -> caller.complete(page));
+            List.copyOf(callers.values()).forEach(caller -> caller.complete(page));
         }
     }
 
