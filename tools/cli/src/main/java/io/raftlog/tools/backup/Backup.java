@@ -155,7 +155,7 @@ public final class Backup {
 
     private Void copy(Topic topic, int number) throws Exception {
         PartitionId id = new PartitionId(topic.id(), number);
-        Path directory = BackupFolder.of(target, topic.name(), number);
+        Path directory = BackupFolder.create(target, topic.name(), number);
         try {
             new PartitionCopy(copies, id, topic.name() + "/" + number, directory, listener, files -> {
                         finished.put(id, files);

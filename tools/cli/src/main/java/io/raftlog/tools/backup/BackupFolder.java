@@ -1,6 +1,8 @@
 package io.raftlog.tools.backup;
 
 import io.raftlog.common.FileTree;
+import io.raftlog.common.OwnerOnly;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -8,7 +10,9 @@ import io.raftlog.tools.cli.output.Json;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -27,6 +31,9 @@ import java.util.stream.Stream;
 /**
  * The folder that holds the backups of a cluster. Each backup is a self-contained subfolder that is named after its
  * start time. Files that several backups share are hard-linked, so they are stored only once.
+ *
+ * <p>Names come from nodes and manifests, and neither is trusted. Every path in a backup is built by {@link #child}, so
+ * that no name and no symbolic link leads out of the backup.
  *
  * <p>Only one process at a time can open the folder for writing.
  */
@@ -64,9 +71,8 @@ final class BackupFolder implements AutoCloseable {
 
     /** Opens and locks the folder for a new backup. Creates the folder if necessary. */
     static BackupFolder open(Path folder) throws IOException {
-        Files.createDirectories(folder);
-        FileChannel file =
-                FileChannel.open(folder.resolve(".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        OwnerOnly.createDirectory(folder);
+        FileChannel file = OwnerOnly.open(child(folder, ".lock"), StandardOpenOption.CREATE);
         try {
             if (!tryLock(file)) {
                 throw CommandFailure.failed("another backup to " + folder + " is running");
@@ -95,7 +101,7 @@ final class BackupFolder implements AutoCloseable {
      * Deletes the partially written files of interrupted backups. They cannot be resumed, and may have filled the disk.
      */
     private static void removeUnfinished(Path folder) throws IOException {
-        try (Stream<Path> entries = Files.list(folder)) {
+        try (Stream<Path> entries = subfolders(folder)) {
             for (Path backup : entries.filter(BackupFolder::isIncomplete).toList()) {
                 Set<Path> finished = finished(backup);
                 if (finished.isEmpty()) {
@@ -118,8 +124,7 @@ final class BackupFolder implements AutoCloseable {
             return Manifest.read(backup).topics().stream()
                     .flatMap(topic -> topic.partitions().stream()
                             .flatMap(partition -> partition.files().stream()
-                                    .map(file -> of(backup, topic.name(), partition.partition())
-                                            .resolve(file.name()))))
+                                    .map(file -> child(of(backup, topic.name(), partition.partition()), file.name()))))
                     .collect(Collectors.toSet());
         } catch (NoSuchFileException | CommandFailure missingOrDamaged) {
             return Set.of();
@@ -144,11 +149,17 @@ final class BackupFolder implements AutoCloseable {
     }
 
     private static List<Path> newestFirst(Path folder) throws IOException {
-        try (Stream<Path> entries = Files.list(folder)) {
+        try (Stream<Path> entries = subfolders(folder)) {
             return entries.filter(each -> Files.exists(each.resolve(Manifest.NAME)))
                     .sorted(Comparator.reverseOrder())
                     .toList();
         }
+    }
+
+    /** Lists the directories in the folder, without symbolic links. The caller closes the stream. */
+    @SuppressWarnings("StreamResourceLeak")
+    private static Stream<Path> subfolders(Path folder) throws IOException {
+        return Files.list(folder).filter(each -> Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS));
     }
 
     private static boolean isIncomplete(Path backup) {
@@ -172,7 +183,34 @@ final class BackupFolder implements AutoCloseable {
 
     /** Creates the folder of a new backup. Its name ends in {@code .incomplete} until the backup is complete. */
     Path begin(Instant now) throws IOException {
-        return Files.createDirectory(folder.resolve(NAME_FORMAT.format(now) + INCOMPLETE));
+        Path backup = child(folder, NAME_FORMAT.format(now) + INCOMPLETE);
+        if (Files.exists(backup)) {
+            throw new FileAlreadyExistsException(backup.toString());
+        }
+        return OwnerOnly.createDirectory(backup);
+    }
+
+    /** Creates the folder of a partition in a new backup. */
+    static Path create(Path backup, String topic, int partition) throws IOException {
+        OwnerOnly.createDirectory(child(backup, TOPICS));
+        OwnerOnly.createDirectory(of(backup, topic));
+        return OwnerOnly.createDirectory(of(backup, topic, partition));
+    }
+
+    /** Returns an entry of the directory. Throws if the name is not a plain file name, or names a symbolic link. */
+    static Path child(Path directory, String name) {
+        if (!Names.isName(name)) {
+            throw CommandFailure.failed(
+                    "\"" + Names.printable(name) + "\" is not a valid name in " + directory,
+                    "the node or the manifest that gave this name is damaged or forged");
+        }
+        Path child = directory.resolve(name);
+        if (Files.isSymbolicLink(child)) {
+            throw CommandFailure.failed(
+                    child + " is a symbolic link, and links in a backup are not followed",
+                    "replace it with what it points to, if you trust that");
+        }
+        return child;
     }
 
     /**
@@ -180,11 +218,11 @@ final class BackupFolder implements AutoCloseable {
      * manifest.
      */
     static Path of(Path backup, String topic) {
-        return backup.resolve(TOPICS).resolve(topic);
+        return child(child(backup, TOPICS), topic);
     }
 
     static Path of(Path backup, String topic, int partition) {
-        return of(backup, topic).resolve(Integer.toString(partition));
+        return child(of(backup, topic), Integer.toString(partition));
     }
 
     /**
@@ -209,21 +247,23 @@ final class BackupFolder implements AutoCloseable {
                     .dropWhile(file -> file.end() <= first)
                     .takeWhile(file -> file.bytes() >= MIN_LINK_BYTES)
                     .toList();
-            if (!files.isEmpty() && tryLink(files, of(backup.folder(), topic.name(), partition), into)) {
+            if (!files.isEmpty() && tryLink(files, backup.folder(), topic.name(), partition, into)) {
                 return files;
             }
         }
         return List.of();
     }
 
-    /** Hard-links the files. Returns false if the file system has no hard links, or if a file is gone. */
-    private static boolean tryLink(List<RecordFile> files, Path from, Path into) throws IOException {
+    /** Hard-links the files. Returns false if the file system has no hard links, or if a file is gone or is a symbolic link. */
+    private static boolean tryLink(List<RecordFile> files, Path backup, String topic, int partition, Path into)
+            throws IOException {
         try {
+            Path from = of(backup, topic, partition);
             for (RecordFile file : files) {
-                Files.createLink(into.resolve(file.name()), from.resolve(file.name()));
+                Files.createLink(into.resolve(file.name()), child(from, file.name()));
             }
             return true;
-        } catch (IOException | UnsupportedOperationException e) {
+        } catch (IOException | UnsupportedOperationException | CommandFailure e) {
             for (RecordFile file : files) {
                 Files.deleteIfExists(into.resolve(file.name()));
             }
@@ -234,7 +274,7 @@ final class BackupFolder implements AutoCloseable {
     /** Replaces the manifest atomically. */
     static void write(Path backup, Manifest manifest) throws IOException {
         Path temporary = backup.resolve(Manifest.NAME + ".tmp");
-        Files.writeString(temporary, Json.indented(manifest) + "\n");
+        OwnerOnly.write(temporary, Json.indented(manifest) + "\n");
         force(temporary);
         Files.move(temporary, backup.resolve(Manifest.NAME), StandardCopyOption.ATOMIC_MOVE);
     }
@@ -251,7 +291,7 @@ final class BackupFolder implements AutoCloseable {
         Path complete = backup.resolveSibling(name.substring(0, name.length() - INCOMPLETE.length()));
         Files.move(backup, complete, StandardCopyOption.ATOMIC_MOVE);
         force(folder);
-        try (Stream<Path> entries = Files.list(folder)) {
+        try (Stream<Path> entries = subfolders(folder)) {
             for (Path each : entries.filter(BackupFolder::isIncomplete).toList()) {
                 FileTree.delete(each);
             }

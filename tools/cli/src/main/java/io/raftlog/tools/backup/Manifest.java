@@ -130,7 +130,7 @@ public record Manifest(
 
     /** Reads a backup's manifest. If the file is damaged or has another format, the exception names the file. */
     static Manifest read(Path backup) throws IOException {
-        Path file = backup.resolve(NAME);
+        Path file = BackupFolder.child(backup, NAME);
         Manifest manifest;
         try {
             manifest = Json.read(Files.readAllBytes(file), Manifest.class);

@@ -10,7 +10,6 @@ import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +71,6 @@ final class PartitionCopy {
     }
 
     void run(boolean compacted, Linker linker) throws Exception {
-        Files.createDirectories(folder);
         first = Workers.await(copies.firstOffset(id));
         long end = Workers.await(copies.endOffset(id));
         files.addAll(linker.from(first));

@@ -45,7 +45,7 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
 
     /** Validates each batch and passes it to the sink. The checksum of the whole file is verified last. */
     void read(Path folder, Sink sink) throws Exception {
-        Path file = folder.resolve(name());
+        Path file = BackupFolder.child(folder, name());
         CRC32C crc = new CRC32C();
         try (var in = new DataInputStream(
                 new CheckedInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 20), crc))) {

@@ -1,12 +1,15 @@
 package io.raftlog.tools.backup;
 
+import io.raftlog.common.OwnerOnly;
 import io.raftlog.record.RecordBatch;
 import java.io.BufferedOutputStream;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
@@ -18,7 +21,7 @@ import java.util.zip.CheckedOutputStream;
 final class RecordFileWriter implements AutoCloseable {
     private final long first;
     private final Path path;
-    private final FileOutputStream file;
+    private final FileChannel file;
     private final CRC32C crc = new CRC32C();
     private final OutputStream out;
     private long end;
@@ -35,8 +38,9 @@ final class RecordFileWriter implements AutoCloseable {
         this.first = first;
         this.end = first;
         this.path = folder.resolve(RecordFile.nameOf(first));
-        this.file = new FileOutputStream(path.toFile());
-        this.out = new CheckedOutputStream(new BufferedOutputStream(file, 1 << 20), crc);
+        // An existing file would be a hard link, and writing to it would damage an earlier backup.
+        this.file = OwnerOnly.open(path, StandardOpenOption.CREATE_NEW);
+        this.out = new CheckedOutputStream(new BufferedOutputStream(Channels.newOutputStream(file), 1 << 20), crc);
     }
 
     long bytes() {
@@ -56,7 +60,7 @@ final class RecordFileWriter implements AutoCloseable {
     /** Flushes and syncs the file, and returns its description. */
     RecordFile finish() throws IOException {
         out.flush();
-        file.getFD().sync();
+        file.force(true);
         return new RecordFile(first, end, records, bytes, newest, crc.getValue());
     }
 

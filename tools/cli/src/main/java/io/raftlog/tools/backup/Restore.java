@@ -220,8 +220,8 @@ public final class Restore {
         for (Topic topic : manifest.topics()) {
             for (Partition partition : topic.partitions()) {
                 for (RecordFile file : partition.files()) {
-                    Path path = BackupFolder.of(backup, topic.name(), partition.partition())
-                            .resolve(file.name());
+                    Path path = BackupFolder.child(
+                            BackupFolder.of(backup, topic.name(), partition.partition()), file.name());
                     long size = Files.exists(path) ? Files.size(path) : -1;
                     if (size != file.bytes()) {
                         throw CommandFailure.failed(

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -16,6 +17,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which files a backup links from earlier backups, and which files of the earlier backups remain. */
 class BackupFolderTest {
@@ -109,6 +112,65 @@ class BackupFolderTest {
         Files.delete(BackupFolder.of(old, "orders", 0).resolve(SECOND.name()));
 
         assertThat(linked(topic(ID, false), 0)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/victim", "../../../victim", "orders/../../..", "..", ".", "", "a\0"})
+    void aTopicNameFromANodeOrAManifestCannotLeaveTheBackup(String name) throws IOException {
+        Path backup = complete(NOON, topic(ID, false, FIRST));
+        var forged =
+                new Topic(name, ID, 3, false, Map.of(), topic(ID, false, FIRST).partitions());
+        BackupFolder.write(backup, new Manifest(Manifest.FORMAT, "c", NOON, List.of(forged), List.of(), Map.of()));
+
+        assertThatThrownBy(() -> BackupFolder.of(backup, name)).hasMessageContaining("is not a valid name");
+        assertThatThrownBy(() -> BackupFolder.create(backup, name, 0)).hasMessageContaining("is not a valid name");
+        assertThatThrownBy(() -> Backup.verify(folder)).hasMessageContaining("is not a valid name");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "backup.json",
+                "topics",
+                "topics/orders",
+                "topics/orders/0",
+                "topics/orders/0/00000000000000000000.log"
+            })
+    void aSymbolicLinkInABackupIsNeitherReadNorReused(String part) throws IOException {
+        Path link = complete(NOON, topic(ID, false, FIRST)).resolve(part);
+        Files.createSymbolicLink(link, Files.move(link, directory.resolve("outside")));
+
+        assertThatThrownBy(() -> Backup.verify(folder)).hasMessageContaining("is a symbolic link");
+        assertThat(linked(topic(ID, false), 0)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "topics", "topics/orders", "topics/orders/0"})
+    void nothingIsDeletedThroughASymbolicLink(String part) throws IOException {
+        Path interrupted;
+        try (BackupFolder backups = BackupFolder.open(folder)) {
+            interrupted = backups.begin(NOON);
+            write(interrupted, topic(ID, false, FIRST));
+        }
+        Path victim = Files.createFile(BackupFolder.of(interrupted, "orders", 0).resolve("victim"));
+        Path link = interrupted.resolve(part);
+        Path outside = Files.move(link, directory.resolve("outside"));
+        Files.createSymbolicLink(link, outside);
+
+        complete(NOON.plusSeconds(1), topic(ID, false, FIRST));
+
+        assertThat(outside.resolve(link.relativize(victim))).exists();
+    }
+
+    @Test
+    void aLinkedFileOfAnEarlierBackupIsNeverOverwritten() throws IOException {
+        Path earlier = BackupFolder.of(complete(NOON, topic(ID, false, FIRST)), "orders", 0)
+                .resolve(FIRST.name());
+        Files.createLink(directory.resolve(FIRST.name()), earlier);
+
+        assertThatThrownBy(() -> new RecordFileWriter(directory, FIRST.first()).close())
+                .isInstanceOf(FileAlreadyExistsException.class);
+        assertThat(earlier).hasContent("records");
     }
 
     @Test
