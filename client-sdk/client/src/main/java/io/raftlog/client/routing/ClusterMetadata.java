@@ -236,6 +236,14 @@ public final class ClusterMetadata {
         return HedgedCall.firstResponse(candidates, node -> request(node, one).thenApply(response -> node), timer);
     }
 
+    /** Returns the cluster id of the node at the address; empty if no node of an acceptable cluster responds. Blocks. */
+    Optional<String> clusterAt(NodeAddress node, Duration timeout) {
+        return request(node, Set.of(), timeout)
+                .thenApply(response -> Optional.of(response.view().clusterId()))
+                .exceptionally(noResponse -> Optional.empty())
+                .join();
+    }
+
     CompletableFuture<MetadataResponse> request(NodeAddress node, Collection<String> topics) {
         return request(node, topics, attemptTimeout);
     }

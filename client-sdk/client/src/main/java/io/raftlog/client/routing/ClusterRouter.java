@@ -44,6 +44,7 @@ public final class ClusterRouter implements AutoCloseable {
 
     private static final Duration MAX_ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration MAX_BOOTSTRAP_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration PORT_PROBE_TIMEOUT = Duration.ofSeconds(3);
 
     private final List<NodeAddress> bootstrapServers;
     private final String clientId;
@@ -93,9 +94,30 @@ public final class ClusterRouter implements AutoCloseable {
             router.metadata.scheduleRefresh(router.rotation::incrementAndGet);
             return router;
         } catch (CompletionException e) {
-            router.close();
-            throw new CallFailedException(CallFailedException.failureOf(e));
+            try (router) {
+                throw new CallFailedException(router.explained(CallFailedException.failureOf(e)));
+            }
         }
+    }
+
+    /** Adds to a failed bootstrap which protocol an address speaks, if it is not gRPC. Blocks. */
+    private Failure explained(Failure bootstrap) {
+        if (bootstrap.code() != ErrorCode.UNREACHABLE) {
+            return bootstrap;
+        }
+        Duration timeout = min(PORT_PROBE_TIMEOUT, requestTimeout);
+        return bootstrapServers.stream()
+                .filter(node -> connections.to(node).handshakeFailed())
+                .findFirst()
+                .flatMap(node -> WrongPort.diagnose(node, timeout, other -> metadata.clusterAt(other, timeout)))
+                .map(wrong -> bootstrapServers.size() == 1
+                        ? wrong
+                        : Failure.of(
+                                wrong.code(),
+                                wrong.refusal().message() + "; "
+                                        + bootstrap.refusal().message(),
+                                wrong.refusal().hint()))
+                .orElse(bootstrap);
     }
 
     public String clientId() {

@@ -10,8 +10,11 @@ import io.raftlog.protocol.ErrorCode.Outcome;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.Leader;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The failure of a call.
@@ -79,6 +82,14 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
         return ended.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) == null
                 ? neverSent(node, status)
                 : sent(node, status);
+    }
+
+    /** Returns whether the TCP connection of a failed call was established, but its HTTP/2 handshake failed. */
+    static boolean isHandshakeFailure(Status status, ClientCall<?, ?> ended) {
+        return ended.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) == null
+                && status.getCode() != Status.Code.DEADLINE_EXCEEDED
+                && Stream.of(UnknownHostException.class, ConnectException.class, NoRouteToHostException.class)
+                        .noneMatch(cause -> isCausedBy(cause, status));
     }
 
     private static Failure neverSent(NodeAddress node, Status status) {

@@ -37,6 +37,7 @@ final class NodeConnection {
 
     private final NodeAddress address;
     private final ManagedChannel channel;
+    private volatile boolean handshakeFailed;
 
     NodeConnection(NodeAddress address, String clientId, ClusterBinding cluster) {
         this.address = address;
@@ -84,6 +85,11 @@ final class NodeConnection {
         connectNow();
         return new ProduceStream(
                 address, channel.newCall(BrokerGrpc.getProduceMethod(), CallOptions.DEFAULT), listener);
+    }
+
+    /** Whether the last failed unary call reached a port that did not speak HTTP/2. */
+    boolean handshakeFailed() {
+        return handshakeFailed;
     }
 
     /** Refuses new calls; calls in flight continue. */
@@ -137,6 +143,7 @@ final class NodeConnection {
                 result.complete(message);
             } else {
                 Status reason = status.isOk() ? Status.INTERNAL.withDescription("the response has no message") : status;
+                handshakeFailed = Failure.isHandshakeFailure(reason, call);
                 result.completeExceptionally(new CallFailedException(Failure.of(address, reason, call)));
             }
         }

@@ -1,5 +1,6 @@
 package io.raftlog.tools.cluster;
 
+import io.raftlog.protocol.DefaultPorts;
 import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,11 +16,11 @@ import java.util.stream.Collectors;
 final class ClusterPlan {
     static final int MAX_NODES = 5;
 
-    private static final int RAFT_PORT_OFFSET = 100;
+    private static final int RAFT_PORT_OFFSET = DefaultPorts.RAFT - DefaultPorts.CLIENT;
     /** This offset is subtracted from the first port, so that the default 9401 gives Kafka's default port 9092. */
-    private static final int KAFKA_PORT_OFFSET = 309;
+    private static final int KAFKA_PORT_OFFSET = DefaultPorts.CLIENT - DefaultPorts.KAFKA;
     /** This offset is added to the first port, so that the default 9401 gives 9480. */
-    private static final int HTTP_PORT_OFFSET = 79;
+    private static final int HTTP_PORT_OFFSET = DefaultPorts.HTTP - DefaultPorts.CLIENT;
 
     private ClusterPlan() {}
 
