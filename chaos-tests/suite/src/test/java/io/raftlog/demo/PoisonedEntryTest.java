@@ -12,6 +12,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.FailStop;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import java.io.IOException;
@@ -130,7 +131,7 @@ class PoisonedEntryTest {
         start(node);
         assertThat(process(node).waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS))
                 .isTrue();
-        assertThat(process(node).exitValue()).isNotIn(0, FailStop.EXIT_STATUS);
+        assertThat(process(node).exitValue()).isEqualTo(ExitCode.DO_NOT_RESTART.number());
         assertThat(Files.readString(printed(node))).contains("RL-4012", "partition ", "rm " + node.data());
     }
 

@@ -122,6 +122,11 @@ public record NodeConfig(
         set = Collections.unmodifiableMap(new LinkedHashMap<>(set));
     }
 
+    /** Returns the Raft addresses of the founding nodes, except this node's. */
+    public List<NodeAddress> otherFounders() {
+        return foundingNodes.stream().filter(node -> node.nodeId() != nodeId).map(RaftMember::address).toList();
+    }
+
     /** Returns the definitions of all configuration keys except the internal ones. */
     public static ConfigDef definitions() {
         ConfigDef shown = new ConfigDef();

@@ -2,6 +2,8 @@ package io.raftlog.broker.config;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 
 /** Thrown when a node fails to start. All its resources have been released, so the start can be retried. */
 public final class NodeStartException extends Exception {
@@ -21,6 +23,20 @@ public final class NodeStartException extends Exception {
     public NodeStartException(ErrorCode code, String message, String hint, Throwable cause) {
         super(message, cause);
         this.refusal = new Refusal(code, message, hint);
+    }
+
+    /**
+     * Returns whether a later start may succeed without an operator, as after a full disk or an I/O error. A path that
+     * is wrong or forbidden does not count as an I/O error.
+     */
+    public boolean isTransient() {
+        Throwable cause = getCause();
+        return switch (refusal.code()) {
+            case STORAGE_FAILED ->
+                !(cause instanceof AccessDeniedException || cause instanceof FileAlreadyExistsException);
+            case INTERNAL -> true;
+            default -> refusal.code().retriable();
+        };
     }
 
     /** Returns the error code, the message and a hint for the operator. */

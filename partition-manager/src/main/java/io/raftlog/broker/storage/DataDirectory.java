@@ -3,6 +3,7 @@ package io.raftlog.broker.storage;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.common.FileTree;
+import io.raftlog.common.OwnerOnly;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.seed.SeedInstallation;
@@ -38,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  * trash/             partitions of deleted topics, until their files are deleted
  * </pre>
  *
+ * <p>The directories are created with mode 0700. The mode of the files in them comes from the umask, which the launchers
+ * set to 077.
+ *
  * <p>Thread-safe.
  */
 public final class DataDirectory implements AutoCloseable {
@@ -59,14 +63,14 @@ public final class DataDirectory implements AutoCloseable {
         Path root = config.dataDirectory();
         FileChannel lock = null;
         try {
-            Files.createDirectories(root);
+            OwnerOnly.createDirectory(root);
             lock = lock(root);
             NodeIdentity identity = NodeIdentity.readOrWrite(root, config);
             DataDirectory directory = new DataDirectory(root, lock, identity);
-            Files.createDirectories(directory.raft());
-            Files.createDirectories(directory.metadata());
-            Files.createDirectories(directory.partitions());
-            Files.createDirectories(directory.trash());
+            OwnerOnly.createDirectory(directory.raft());
+            OwnerOnly.createDirectory(directory.metadata());
+            OwnerOnly.createDirectory(directory.partitions());
+            OwnerOnly.createDirectory(directory.trash());
             directory.emptyTrash();
             OpenFileLimit.now().requireRoomFor(directory.partitionsOnDisk().size());
             sync(root);
@@ -151,7 +155,7 @@ public final class DataDirectory implements AutoCloseable {
     public void discardMetadata() throws IOException {
         Path trashed = trash().resolve("metadata-" + UUID.randomUUID());
         Files.move(metadata(), trashed, StandardCopyOption.ATOMIC_MOVE);
-        Files.createDirectories(metadata());
+        OwnerOnly.createDirectory(metadata());
         sync(root);
         FileTree.delete(trashed);
     }
@@ -224,7 +228,7 @@ public final class DataDirectory implements AutoCloseable {
 
     private void emptyTrash() throws IOException {
         FileTree.delete(trash());
-        Files.createDirectories(trash());
+        OwnerOnly.createDirectory(trash());
     }
 
     private static FileChannel lock(Path root) throws IOException, NodeStartException {

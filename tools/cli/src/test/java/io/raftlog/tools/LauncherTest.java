@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.tools.cli.output.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -155,6 +156,25 @@ class LauncherTest {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).contains("Java 17 or newer is needed").contains("11.0.2");
+    }
+
+    @Test
+    void aVersionUnpackedOverAnotherIsRefusedByItsJars() throws Exception {
+        Files.createFile(dist.resolve("lib/raftlog-cli-1.jar"));
+
+        Run command = run(dist.resolve("bin/raftlog"), "version");
+        Run node = run(dist.resolve("bin/raftlog"), "server", "start");
+
+        assertThat(command.exitCode()).isEqualTo(1);
+        assertThat(command.err()).contains("a dist/lib/raftlog-cli-0.jar\n", "a dist/lib/raftlog-cli-1.jar\n");
+        assertThat(node).isEqualTo(new Run(ExitCode.DO_NOT_RESTART.number(), "", command.err()));
+    }
+
+    @Test
+    void aNodeCreatesFilesForItsOwnerOnly() throws Exception {
+        script(javaHome.resolve("bin/java"), "umask");
+
+        assertThat(run(dist.resolve("bin/raftlog"), "server", "start").out()).endsWith("077\n");
     }
 
     @Test

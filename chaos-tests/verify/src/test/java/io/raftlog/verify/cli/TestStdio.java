@@ -29,7 +29,8 @@ record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream e
                 new PrintWriter(err, true, UTF_8),
                 List.of(),
                 environment,
-                directory);
+                directory,
+                directory.resolve("etc/node.properties"));
         return new TestStdio(stdio, out, err);
     }
 

@@ -9,6 +9,7 @@ import io.raftlog.tools.cli.cluster.PartitionCommand;
 import io.raftlog.tools.cli.command.GlobalOptions;
 import io.raftlog.tools.cli.command.Stdio;
 import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.debug.DebugCommand;
 import io.raftlog.tools.cli.group.GroupCommand;
 import io.raftlog.tools.cli.local.LocalCommand;
 import io.raftlog.tools.cli.local.ServerCommand;
@@ -73,6 +74,7 @@ final class RaftlogCommand implements Subcommand.Root {
                 SetupCommand.class,
                 ServerCommand.class,
                 GenerateCommand.class,
+                DebugCommand.class,
                 ConfigCommand.class,
                 ExplainCommand.class,
                 CompletionCommand.class,

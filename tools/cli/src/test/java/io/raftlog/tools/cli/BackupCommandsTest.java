@@ -15,7 +15,9 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -107,6 +109,29 @@ class BackupCommandsTest {
                 .contains("raftlog topic delete orders");
         assertThat(run("restore", "backups", "--apply", "--continue")).startsWith("restored");
         assertThat(records()).isEqualTo(records);
+    }
+
+    @Test
+    void onlyTheOwnerCanReadBackupsDataAndLogs() throws IOException {
+        run("topic", "create", "salaries", "-p", "1");
+        runWithInput("ann 100\n", "produce", "salaries");
+        run("backup", "--to", "private", "-t", "salaries");
+
+        // The node's directories are not walked in full, because their files come and go.
+        List<Path> paths = new ArrayList<>();
+        for (Path root :
+                List.of(folder.resolve("private"), cluster.node(1).logFile().resolveSibling(""))) {
+            try (Stream<Path> files = Files.walk(root)) {
+                paths.addAll(files.toList());
+            }
+        }
+        Stream.of("", "..", "../..", "raft", "partitions", "metadata", "node.identity", "../node.properties")
+                .forEach(name -> paths.add(cluster.node(1).data().resolve(name)));
+        assertThat(paths)
+                .allSatisfy(path -> assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
+                        .as(path.toString())
+                        .endsWith("------"));
+        run("topic", "delete", "salaries", "--yes");
     }
 
     @Slow("writes and restores 15 MB")

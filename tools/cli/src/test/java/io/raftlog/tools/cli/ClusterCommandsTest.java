@@ -11,6 +11,8 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,6 +57,39 @@ class ClusterCommandsTest {
     static void destroy() {
         client.close();
         cluster.destroy();
+    }
+
+    @Test
+    void anotherPortOfANodeIsRecognizedAndTheClientPortIsNamed() {
+        Map<String, String> ports = Map.of(
+                cluster.kafkaServers(), "is a port for Kafka clients",
+                cluster.node(1).httpAddress().toString(), "is an HTTP port",
+                cluster.node(1).raftAddress().toString(), "Raft port");
+
+        assertThat(ports).allSatisfy((address, diagnosis) -> {
+            TestStdio wrong = TestStdio.create();
+            assertThat(wrong.run("topic", "list", "-b", address)).isEqualTo(4);
+            assertThat(wrong.stderr()).contains(address, diagnosis, "use " + cluster.bootstrapServers());
+        });
+    }
+
+    @Test
+    void commandsFindTheClusterOfThisMachinesNode(@TempDir Path machine) throws IOException {
+        TestStdio server = TestStdio.create(machine, Map.of(), "");
+        Path file = server.stdio().serviceConfiguration();
+        String configuration = Files.readString(cluster.node(1).data().resolveSibling("node.properties"));
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, configuration);
+
+        assertThat(server.run("cluster", "info")).as(server.stderr()).isZero();
+        assertThat(server.stdout()).contains(cluster.clusterId());
+
+        TestStdio meansLocal = TestStdio.create(machine, Map.of("RAFTLOG_DATA", "mistyped"), "");
+        assertThat(meansLocal.run("cluster", "info")).isEqualTo(2);
+
+        Files.writeString(file, configuration.replace(cluster.clusterId(), "another"));
+        assertThat(server.run("cluster", "info")).isNotZero();
+        assertThat(server.stderr()).contains("RL-2010");
     }
 
     @Test

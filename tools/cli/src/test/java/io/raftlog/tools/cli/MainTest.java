@@ -2,6 +2,7 @@ package io.raftlog.tools.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -162,7 +163,7 @@ class MainTest {
         // Without this property, the command would redirect this JVM's logs to files in the working directory.
         System.setProperty("logback.configurationFile", "logback.xml");
         try {
-            assertThat(run.run("server", "start", "--set", "nodeid=1")).isEqualTo(1);
+            assertThat(run.run("server", "start", "--set", "nodeid=1")).isEqualTo(ExitCode.DO_NOT_RESTART.number());
         } finally {
             System.clearProperty("logback.configurationFile");
         }

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import io.raftlog.common.FileTree;
+import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.ErrorCode;
 import java.io.CharConversionException;
 import java.io.IOException;
@@ -128,8 +129,8 @@ final class ClusterDirectory {
         Path file = root.resolve(STATE_FILE);
         Path next = root.resolve(STATE_FILE + ".next");
         try {
-            Files.createDirectories(root);
-            Files.writeString(next, JSON.writerWithDefaultPrettyPrinter().writeValueAsString(state) + "\n");
+            OwnerOnly.createDirectory(root);
+            OwnerOnly.write(next, JSON.writerWithDefaultPrettyPrinter().writeValueAsString(state) + "\n");
             Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write " + file, e);
@@ -139,7 +140,7 @@ final class ClusterDirectory {
     /** Creates the directory if it does not exist. */
     void create() {
         try {
-            Files.createDirectories(root);
+            OwnerOnly.createDirectory(root);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot create " + root, e);
         }
@@ -160,8 +161,7 @@ final class ClusterDirectory {
     /** Like {@link #lock}; empty if another command holds the lock. */
     Optional<Lock> tryLock() {
         try {
-            FileChannel channel =
-                    FileChannel.open(root.resolve(LOCK_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+            FileChannel channel = OwnerOnly.open(root.resolve(LOCK_FILE), StandardOpenOption.CREATE);
             FileLock lock = tryLock(channel);
             if (lock == null) {
                 channel.close();

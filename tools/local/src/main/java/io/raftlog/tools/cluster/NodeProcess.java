@@ -1,10 +1,12 @@
 package io.raftlog.tools.cluster;
 
+import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.ErrorCode;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -50,9 +52,12 @@ final class NodeProcess {
         config.setProperty("raft.listen", node.raftAddress().toString());
         config.setProperty("cluster.nodes", foundingNodes(cluster));
         try (InputStream options = NodeProcess.class.getResourceAsStream(JVM_OPTIONS)) {
-            Files.createDirectories(directory.logs(node.id()));
+            OwnerOnly.createDirectory(directory.node(node.id()));
+            OwnerOnly.createDirectory(directory.logs(node.id()));
             Path file = directory.node(node.id()).resolve("jvm.options");
-            Files.write(file, Objects.requireNonNull(options, JVM_OPTIONS).readAllBytes());
+            OwnerOnly.write(
+                    file,
+                    new String(Objects.requireNonNull(options, JVM_OPTIONS).readAllBytes(), StandardCharsets.UTF_8));
             Optional<Path> extraOptions = node.program()
                     .map(program -> Path.of(program, "conf", JVM_OPTIONS))
                     .filter(Files::exists);
@@ -72,6 +77,8 @@ final class NodeProcess {
         Path folder = directory.node(node.id());
         List<String> command = new ArrayList<>();
         command.add(onPath("setsid") ? "setsid" : "nohup");
+        // A JVM cannot set its umask, and Ratis and Logback create their files with the default mode.
+        command.addAll(List.of("sh", "-c", "umask 077; exec \"$@\"", "sh"));
         command.addAll(node.place().launcher());
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("@" + folder.resolve("jvm.options"));
@@ -98,6 +105,7 @@ final class NodeProcess {
         builder.environment().keySet().removeIf(name -> name.startsWith("RAFTLOG_"));
         builder.environment().putAll(new NodePreload(folder).environment());
         try {
+            OwnerOnly.write(stdout.toPath(), "");
             Process process = builder.start();
             return ProcessIdentity.of(process.pid())
                     .orElseThrow(() -> new LocalClusterException(
@@ -143,7 +151,7 @@ final class NodeProcess {
                         .append('=')
                         .append(properties.getProperty(key).replace("\\", "\\\\"))
                         .append('\n'));
-        Files.writeString(file, text.toString());
+        OwnerOnly.write(file, text.toString());
     }
 
     /** Returns the distribution's CDS archive, if there is one. It halves the CPU time that a node needs to start. */

@@ -14,8 +14,8 @@ public final class GlobalOptions {
             paramLabel = "HOST:PORT,..",
             scope = ScopeType.INHERIT,
             order = 900,
-            description =
-                    "Nodes of the cluster. Default: $RAFTLOG_BOOTSTRAP, else the local cluster in this directory.")
+            description = "Nodes of the cluster. Default: $RAFTLOG_BOOTSTRAP, else the local cluster in this directory,"
+                    + " else the cluster of this machine's node.")
     public @Nullable String bootstrapServers;
 
     @Option(

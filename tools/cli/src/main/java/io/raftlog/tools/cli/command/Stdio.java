@@ -14,6 +14,7 @@ import java.util.Map;
  * The process environment of a command: standard streams, environment variables and working directory.
  *
  * @param terminals the names of the streams ({@code in}, {@code out}, {@code err}) that are attached to a terminal
+ * @param serviceConfiguration where the configuration of this machine's node is, if it has one
  */
 public record Stdio(
         InputStream in,
@@ -21,7 +22,8 @@ public record Stdio(
         PrintWriter err,
         List<String> terminals,
         Map<String, String> environment,
-        Path directory) {
+        Path directory,
+        Path serviceConfiguration) {
 
     /** Returns the environment of this process. The launcher script reports which streams are terminals. */
     public static Stdio ofProcess() {
@@ -31,12 +33,13 @@ public record Stdio(
                 new PrintWriter(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
                 List.of(System.getProperty("raftlog.terminals", "").split(",")),
                 System.getenv(),
-                Path.of("").toAbsolutePath());
+                Path.of("").toAbsolutePath(),
+                Path.of("/etc/raftlog/node.properties"));
     }
 
     /** A copy with another standard output. */
     public Stdio withOut(Stdout other) {
-        return new Stdio(in, other, err, terminals, environment, directory);
+        return new Stdio(in, other, err, terminals, environment, directory, serviceConfiguration);
     }
 
     /** Returns whether the user can be prompted for input. */

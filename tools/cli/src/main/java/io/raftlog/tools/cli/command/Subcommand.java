@@ -132,6 +132,7 @@ public abstract class Subcommand implements Callable<Integer> {
         try {
             return namedServers()
                     .map(ClientConfig::of)
+                    .or(() -> installedNode().map(InstalledNode::clientConfig))
                     .orElseGet(() -> runningLocalCluster().clientConfig())
                     .withClientId("raftlog-cli")
                     .withRequestTimeout(global().timeout);
@@ -142,19 +143,32 @@ public abstract class Subcommand implements Callable<Integer> {
 
     /** The addresses that {@link #clientConfig} uses. */
     public final String bootstrapServers() {
-        return namedServers().orElseGet(() -> runningLocalCluster().bootstrapServers());
+        return namedServers()
+                .orElseGet(() -> clientConfig().bootstrapServers().stream()
+                        .map(String::valueOf)
+                        .collect(Collectors.joining(",")));
     }
 
     /** The bootstrap servers for Kafka's clients. */
     protected final String kafkaServers() {
-        return namedServers().orElseGet(() -> runningLocalCluster().kafkaServers());
+        return namedServers()
+                .or(() -> installedNode().map(InstalledNode::kafkaServers))
+                .orElseGet(() -> runningLocalCluster().kafkaServers());
     }
 
     /** The servers given by {@code --bootstrap-server}, or else by {@code RAFTLOG_BOOTSTRAP}. */
-    private Optional<String> namedServers() {
+    protected final Optional<String> namedServers() {
         return Optional.ofNullable(global().bootstrapServers)
                 .or(() -> Optional.ofNullable(stdio().environment().get("RAFTLOG_BOOTSTRAP"))
                         .filter(servers -> !servers.isBlank()));
+    }
+
+    /** Returns this machine's node, unless a local cluster is in the working directory or {@code RAFTLOG_DATA} is set. */
+    protected final Optional<InstalledNode> installedNode() {
+        boolean meansLocalCluster =
+                !stdio().environment().getOrDefault("RAFTLOG_DATA", "").isBlank()
+                        || LocalCluster.open(defaultDataDirectory()).isPresent();
+        return meansLocalCluster ? Optional.empty() : InstalledNode.find(stdio());
     }
 
     /**

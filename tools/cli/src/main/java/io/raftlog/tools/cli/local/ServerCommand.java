@@ -4,6 +4,7 @@ import io.raftlog.broker.Node;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNote;
+import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.tools.Units;
@@ -38,7 +39,10 @@ public final class ServerCommand {
                 "Keys: raftlog config list. --set overrides environment variables like $RAFTLOG_NODE_ID, which override the file.",
                 "Logs are written to -Draftlog.log.dir, or to $LOGS_DIRECTORY, which systemd sets, or to the directory logs beside",
                 "the configuration file. If it cannot be written, they go to standard error.",
-                "With -Draftlog.log.format=json each line is a JSON object. Such options go into $RAFTLOG_JAVA_OPTS."
+                "With -Draftlog.log.format=json each line is a JSON object. Such options go into $RAFTLOG_JAVA_OPTS.",
+                "",
+                "Exit code 78: the node is removed or misconfigured, or has stopped itself too often. Do not restart it. 70: it",
+                "has stopped itself, and should be restarted."
             })
     static final class Start extends Subcommand {
         /** The formats of {@code NodeLogEncoder}. */
@@ -109,8 +113,9 @@ public final class ServerCommand {
 
         private static CommandFailure failure(NodeStartException refused) {
             Refusal refusal = refused.refusal();
-            return CommandFailure.of(
+            CommandFailure failure = CommandFailure.of(
                     refusal.code(), refusal.message(), refusal.hint().lines().toArray(String[]::new));
+            return refused.isTransient() ? failure : failure.withExitCode(ExitCode.DO_NOT_RESTART);
         }
 
         /**
@@ -137,7 +142,7 @@ public final class ServerCommand {
             }
             Path folder = Path.of(System.getProperty(LOG_DIRECTORY, "logs")).toAbsolutePath();
             try {
-                Files.createDirectories(folder);
+                OwnerOnly.createDirectory(folder);
                 Files.delete(Files.createTempFile(folder, "node", null));
                 System.setProperty("logback.configurationFile", "logback-server.xml");
             } catch (IOException e) {

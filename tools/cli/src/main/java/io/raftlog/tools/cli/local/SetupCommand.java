@@ -6,6 +6,7 @@ import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.DefaultPorts;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
@@ -36,13 +37,12 @@ import picocli.CommandLine.Option;
             "",
             "  raftlog setup --cluster prod --nodes rl1,rl2,rl3",
             "",
+            "The node listens on the ports 9401 (commands and the SDK), 9092 (Kafka clients), 9480 (HTTP) and 9501 (Raft).",
+            "If --nodes names a host more than once, node 2 uses 9402, 9093 and 9481, and so on.",
             "To add a machine to a running cluster, keep --nodes unchanged and give the new machine's name as --host."
         })
 public final class SetupCommand extends Subcommand {
-    private static final int RAFT_PORT = 9501;
-    private static final int CLIENT_PORT = 9401;
     private static final int CONNECT_TIMEOUT_MS = 1_000;
-    private static final Path SERVICE_CONFIGURATION = Path.of("/etc/raftlog/node.properties");
     private static final List<Path> UNITS = List.of(Path.of("/etc/systemd/system"), Path.of("/lib/systemd/system"));
 
     @Option(
@@ -57,7 +57,7 @@ public final class SetupCommand extends Subcommand {
             required = true,
             paramLabel = "HOST,..",
             description = "The initial nodes, in the same order on every machine. Prefer host names: IP addresses may"
-                    + " change. Write HOST:PORT for a Raft port other than " + RAFT_PORT + ".")
+                    + " change. Write HOST:PORT for a Raft port other than " + DefaultPorts.RAFT + ".")
     String nodes = "";
 
     @Option(
@@ -67,8 +67,12 @@ public final class SetupCommand extends Subcommand {
     @Nullable
     String host;
 
-    @Option(names = "--config", paramLabel = "FILE", description = "The file to write. Default: ${DEFAULT-VALUE}.")
-    Path file = SERVICE_CONFIGURATION;
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "The file to write. Default: /etc/raftlog/node.properties.")
+    @Nullable
+    Path file;
 
     @Option(
             names = "--data",
@@ -119,6 +123,9 @@ public final class SetupCommand extends Subcommand {
         if (!isFounder) {
             settings.put("raft.advertised", own.toString());
         }
+        boolean sharesHost = founders.stream()
+                .anyMatch(node -> !node.equals(own) && node.host().equals(own.host()));
+        addListeners(settings, sharesHost ? nodeId - 1 : 0);
         Path written = write(settings);
         output().print(
                         new SetupView(
@@ -134,10 +141,29 @@ public final class SetupCommand extends Subcommand {
         return ExitCode.OK;
     }
 
+    /** Opens the Kafka and HTTP ports on the same interfaces as the client port. */
+    private static void addListeners(Map<String, String> settings, int portOffset) {
+        String bindHost = parse(settings).addresses().listen().host();
+        if (portOffset != 0) {
+            settings.put("listen", new NodeAddress(bindHost, DefaultPorts.CLIENT + portOffset).toString());
+        }
+        settings.put("kafka.listen", new NodeAddress(bindHost, DefaultPorts.KAFKA + portOffset).toString());
+        settings.put("http.listen", new NodeAddress(bindHost, DefaultPorts.HTTP + portOffset).toString());
+    }
+
+    private static NodeConfig parse(Map<String, String> settings) {
+        try {
+            return NodeConfig.of(settings);
+        } catch (NodeStartException e) {
+            throw CommandFailure.usage(
+                    String.valueOf(e.getMessage()), e.refusal().hint());
+        }
+    }
+
     private static NodeAddress address(String text) {
         String stripped = text.strip();
         try {
-            return (stripped.contains(":") ? NodeAddress.parse(stripped) : new NodeAddress(stripped, RAFT_PORT))
+            return (stripped.contains(":") ? NodeAddress.parse(stripped) : new NodeAddress(stripped, DefaultPorts.RAFT))
                     .requireDialable();
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(e.getMessage() + "; expected HOST or HOST:PORT");
@@ -181,7 +207,7 @@ public final class SetupCommand extends Subcommand {
     /** Returns the node id of this machine if it is already a member of the cluster, and otherwise the next free id. */
     private int nextNodeId(List<NodeAddress> founders, NodeAddress own) throws Exception {
         ClientConfig running = ClientConfig.of(founders.stream()
-                        .map(node -> new NodeAddress(node.host(), CLIENT_PORT))
+                        .map(node -> new NodeAddress(node.host(), DefaultPorts.CLIENT))
                         .toList())
                 .withClusterId(clusterId)
                 .withRequestTimeout(global().timeout);
@@ -202,13 +228,9 @@ public final class SetupCommand extends Subcommand {
 
     /** Writes the node's configuration file. Refuses to replace an existing file that has different content. */
     private Path write(Map<String, String> settings) throws IOException {
-        try {
-            NodeConfig.of(settings);
-        } catch (NodeStartException e) {
-            throw CommandFailure.usage(
-                    String.valueOf(e.getMessage()), e.refusal().hint());
-        }
-        Path target = stdio().directory().resolve(file);
+        Path target = file == null
+                ? stdio().serviceConfiguration()
+                : stdio().directory().resolve(file);
         List<String> lines = settings.entrySet().stream()
                 .map(setting -> setting.getKey() + "=" + setting.getValue())
                 .toList();
@@ -228,8 +250,8 @@ public final class SetupCommand extends Subcommand {
      * Returns the command that starts the node. The systemd service is preferred, because a node started manually as
      * root creates files that the service user cannot write.
      */
-    private static String startCommand(Path configuration) {
-        boolean isService = configuration.equals(SERVICE_CONFIGURATION)
+    private String startCommand(Path configuration) {
+        boolean isService = configuration.equals(stdio().serviceConfiguration())
                 && UNITS.stream().anyMatch(folder -> Files.exists(folder.resolve("raftlog.service")));
         return isService ? "systemctl enable --now raftlog" : "raftlog server start --config " + configuration;
     }

@@ -36,6 +36,11 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(ExitCode.FAILED, "", message, List.of(advice));
     }
 
+    /** Returns this failure with another exit code. */
+    public CommandFailure withExitCode(ExitCode other) {
+        return new CommandFailure(other, label, String.valueOf(getMessage()), advice);
+    }
+
     public ExitCode exitCode() {
         return exitCode;
     }

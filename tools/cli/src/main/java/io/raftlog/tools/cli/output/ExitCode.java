@@ -20,6 +20,8 @@ public enum ExitCode {
     UNAVAILABLE(4),
     /** A check failed. */
     CHECK_FAILED(5),
+    /** A node refuses to run until an operator acts, so a supervisor must not restart it ({@code EX_CONFIG}). */
+    DO_NOT_RESTART(78),
     /** The command was interrupted. */
     INTERRUPTED(130);
 

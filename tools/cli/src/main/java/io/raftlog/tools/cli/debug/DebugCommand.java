@@ -1,0 +1,223 @@
+package io.raftlog.tools.cli.debug;
+
+import io.raftlog.client.ClientConfig;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.ClusterDescription;
+import io.raftlog.client.admin.Topic;
+import io.raftlog.common.OwnerOnly;
+import io.raftlog.protocol.Names;
+import io.raftlog.tools.Units;
+import io.raftlog.tools.Version;
+import io.raftlog.tools.cli.cluster.HealthView;
+import io.raftlog.tools.cli.command.InstalledNode;
+import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.cli.output.Json;
+import io.raftlog.tools.cluster.LocalCluster;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "debug",
+        description = "Collect diagnostics.",
+        subcommands = {DebugCommand.CreateBundle.class})
+public final class DebugCommand {
+    @Command(
+            name = "bundle",
+            description = "Write logs, configuration without secrets, status, metrics and thread dumps to a zip file.",
+            footer = {
+                "",
+                "The bundle covers this machine's node, or all nodes of the local cluster, and the status of the whole cluster.",
+                "On a server, run it as root on each machine. It contains no records, but names of topics, groups and hosts.",
+                "What cannot be collected within --timeout is listed, also in missing.txt; the exit code is still 0."
+            })
+    static final class CreateBundle extends Subcommand {
+        private static final DateTimeFormatter FILE_NAME = DateTimeFormatter.ofPattern(
+                        "'raftlog-bundle-'uuuu-MM-dd'T'HH-mm-ss'Z.zip'")
+                .withZone(ZoneOffset.UTC);
+        private static final Path SERVICE_LOGS = Path.of("/var/log/raftlog");
+        private static final Path SERVICE_ENVIRONMENT = Path.of("/etc/default/raftlog");
+
+        @Option(
+                names = "--to",
+                paramLabel = "FILE",
+                description = "The file to create. Default: raftlog-bundle-TIME.zip.")
+        @Nullable
+        Path to;
+
+        @Option(
+                names = "--config",
+                paramLabel = "FILE",
+                description = "The configuration of the node. Default: that of this machine's service.")
+        @Nullable
+        Path config;
+
+        @Option(
+                names = "--logs",
+                paramLabel = "DIR",
+                description = "The log directory of a node that is not running, if it is not the default.")
+        @Nullable
+        Path logs;
+
+        @Option(
+                names = "--data",
+                paramLabel = "DIR",
+                description = "The directory of a local cluster. Default: $RAFTLOG_DATA, else .raftlog/local.")
+        @Nullable
+        Path data;
+
+        private final CompletableFuture<RaftlogClient> connected = new CompletableFuture<>();
+
+        /** The command's output with {@code -o json}. */
+        private record BundleView(String file, long bytes, List<Bundle.Missing> missing) {
+            List<String> lines() {
+                List<String> lines = new ArrayList<>(List.of("wrote " + file + "  " + Units.bytes(bytes)));
+                missing.forEach(part -> lines.add("  missing " + Names.escaped(part.toString())));
+                return lines;
+            }
+        }
+
+        @Override
+        protected ExitCode run() throws IOException, InterruptedException {
+            Path file = stdio().directory().resolve(to == null ? Path.of(FILE_NAME.format(Instant.now())) : to);
+            var bundle = new Bundle(global().timeout);
+            bundle.add("system.txt", CreateBundle::system);
+            List<Bundle.Missing> missing;
+            try {
+                addCluster(bundle, addNodes(bundle));
+                missing = write(bundle, file);
+            } finally {
+                connected.thenAccept(RaftlogClient::close);
+            }
+            output().print(new BundleView(file.toString(), Files.size(file), missing), BundleView::lines);
+            return ExitCode.OK;
+        }
+
+        private static List<Bundle.Missing> write(Bundle bundle, Path file) throws IOException, InterruptedException {
+            OutputStream out = Channels.newOutputStream(OwnerOnly.open(file, StandardOpenOption.CREATE_NEW));
+            try (out) {
+                return bundle.writeTo(out);
+            } catch (IOException e) {
+                Files.deleteIfExists(file);
+                throw e;
+            }
+        }
+
+        /** Adds the nodes on this machine, and returns how to reach their cluster. */
+        private Callable<ClientConfig> addNodes(Bundle bundle) {
+            Optional<InstalledNode> installed = config != null
+                    ? Optional.of(new InstalledNode(stdio().directory().resolve(config), stdio().environment()))
+                    : data != null ? Optional.empty() : installedNode();
+            if (installed.isPresent()) {
+                addInstalledNode(bundle, installed.get());
+                return installed.get()::clientConfig;
+            }
+            Path directory =
+                    data == null ? defaultDataDirectory() : stdio().directory().resolve(data);
+            Optional<LocalCluster> local = LocalCluster.open(directory);
+            if (local.isPresent()) {
+                local.get().nodes().forEach(node -> addLocalNode(bundle, node));
+                return local.get()::clientConfig;
+            }
+            String absent = "this machine has no node, and there is no local cluster in " + directory;
+            if (namedServers().isEmpty()) {
+                throw CommandFailure.usage(absent, "name one:  --config FILE  or  --data DIR  or  -b HOST:PORT,..");
+            }
+            bundle.add("node", () -> {
+                throw CommandFailure.failed(absent);
+            });
+            return this::clientConfig;
+        }
+
+        private void addInstalledNode(Bundle bundle, InstalledNode installed) {
+            var node = new NodeDiagnostics(installed, Optional.empty(), stepTimeout());
+            Path file = installed.file();
+            boolean isService = stdio().serviceConfiguration().equals(file);
+            Path defaultLogs = isService && Files.exists(SERVICE_LOGS)
+                    ? SERVICE_LOGS
+                    : file == null ? stdio().directory().resolve("logs") : file.resolveSibling("logs");
+            Optional<Path> givenLogs = Optional.ofNullable(logs).map(stdio().directory()::resolve);
+            node.addTo(
+                    bundle, "node", () -> givenLogs.or(node::openLogDirectory).orElse(defaultLogs));
+            String home = System.getProperty("raftlog.home");
+            if (home != null) {
+                bundle.add(
+                        "node/jvm.options", () -> NodeDiagnostics.redacted(Path.of(home, "conf/server-jvm.options")));
+            }
+            if (isService) {
+                if (Files.exists(SERVICE_ENVIRONMENT)) {
+                    bundle.add("node/environment.txt", () -> NodeDiagnostics.redacted(SERVICE_ENVIRONMENT));
+                }
+                bundle.add(
+                        "node/journal.txt",
+                        () -> Processes.run(stepTimeout(), "journalctl", "--unit=raftlog", "--lines=5000", "--utc"));
+            }
+        }
+
+        private void addLocalNode(Bundle bundle, LocalCluster.NodeReport node) {
+            String name = "node-" + node.id();
+            Path configuration = node.data().resolveSibling("node.properties");
+            new NodeDiagnostics(new InstalledNode(configuration, Map.of()), node.pid(), stepTimeout())
+                    .addTo(bundle, name, () -> node.data().resolveSibling("logs"));
+            bundle.add(
+                    name + "/jvm.options",
+                    () -> NodeDiagnostics.redacted(node.data().resolveSibling("jvm.options")));
+        }
+
+        private void addCluster(Bundle bundle, Callable<ClientConfig> ofNodes) {
+            Callable<RaftlogClient> client = Bundle.shared(() -> {
+                ClientConfig target = namedServers().isPresent() ? clientConfig() : ofNodes.call();
+                connected.complete(
+                        RaftlogClient.connect(target.withClientId("raftlog-cli").withRequestTimeout(stepTimeout())));
+                return connected.join();
+            });
+            Callable<ClusterDescription> nodes =
+                    Bundle.shared(() -> client.call().admin().describeCluster().get());
+            Callable<List<Topic>> topics =
+                    Bundle.shared(() -> client.call().admin().listTopics().get());
+            bundle.add("cluster/health.json", () -> Json.indented(HealthView.of(nodes.call(), topics.call())));
+            bundle.add("cluster/nodes.json", () -> Json.indented(nodes.call()));
+            bundle.add("cluster/topics.json", () -> Json.indented(topics.call()));
+            bundle.add(
+                    "cluster/groups.json",
+                    () -> Json.indented(client.call().admin().listGroups().get()));
+            bundle.add(
+                    "cluster/transactions.json",
+                    () -> Json.indented(client.call().admin().listTransactions().get()));
+        }
+
+        /** The timeout of a request or a program. It is shorter than the bundle's, so that its own error comes first. */
+        private Duration stepTimeout() {
+            return global().timeout.dividedBy(2);
+        }
+
+        private static String system() {
+            return String.join(
+                    "\n",
+                    "time " + Instant.now(),
+                    "raftlog " + Version.current(),
+                    "Java " + Runtime.version() + ", " + System.getProperty("java.vendor"),
+                    System.getProperty("os.name") + " " + System.getProperty("os.version") + " "
+                            + System.getProperty("os.arch"),
+                    "processors " + Runtime.getRuntime().availableProcessors() + "\n");
+        }
+    }
+}

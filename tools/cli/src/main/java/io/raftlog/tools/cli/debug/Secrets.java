@@ -1,0 +1,26 @@
+package io.raftlog.tools.cli.debug;
+
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Removes secrets from properties, JVM options and environment variables. */
+final class Secrets {
+    private static final String REDACTED = "[redacted]";
+    /** A name that suggests a secret, and the rest of its line, because a quoted value may contain blanks. */
+    private static final Pattern SECRET = Pattern.compile(
+            "(?i)((?:pass(?:word|wd|phrase)?|pwd|secret|token|credential|jaas|auth|key)[\\w.-]*[=: \\t]).*");
+
+    private static final Pattern URL_USER = Pattern.compile("://[^/\\s]*@");
+
+    private Secrets() {}
+
+    /** Returns the text without secret values, and without comments, which may contain anything. */
+    static String redact(String text) {
+        return text.replaceAll("\\\\\\r?\\n", "")
+                .lines()
+                .map(line -> line.replaceFirst("(^\\s*[#!]|\\s#).*", ""))
+                .map(line -> SECRET.matcher(line).replaceFirst("$1" + REDACTED))
+                .map(line -> URL_USER.matcher(line).replaceAll("://" + REDACTED + "@") + "\n")
+                .collect(Collectors.joining());
+    }
+}

@@ -1,0 +1,109 @@
+package io.raftlog.tools.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.raft.FailStop;
+import io.raftlog.tools.cli.output.ExitCode;
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests what a server installation consists of: the systemd unit, and the configuration that setup writes. */
+class ServiceTest {
+    @TempDir
+    private Path folder;
+
+    @Test
+    void theUnitRestartsANodeOnlyIfThatCanHelp() throws IOException {
+        assertThat(unit().getProperty("Restart")).isEqualTo("on-failure");
+        assertThat(Stream.of(unit().getProperty("RestartPreventExitStatus", "").split(" "))
+                        .map(Integer::valueOf))
+                .contains(ExitCode.DO_NOT_RESTART.number(), ExitCode.USAGE.number())
+                .doesNotContain(FailStop.EXIT_STATUS, ExitCode.FAILED.number(), ExitCode.UNAVAILABLE.number());
+    }
+
+    @Test
+    void onlyAFullOrFailingDiskIsWorthARestart() {
+        assertThat(List.of(
+                        ErrorCode.CONFIG_BROKEN,
+                        ErrorCode.WRONG_DATA_DIRECTORY,
+                        ErrorCode.ADDRESS_IN_USE,
+                        ErrorCode.STOPPED_REPEATEDLY,
+                        ErrorCode.ENTRY_INAPPLICABLE,
+                        ErrorCode.VERSION_TOO_OLD,
+                        ErrorCode.REPLICA_QUARANTINED,
+                        ErrorCode.TOO_MANY_OPEN_FILES,
+                        ErrorCode.STORAGE_FULL,
+                        ErrorCode.STORAGE_FAILED))
+                .filteredOn(code -> new NodeStartException(code, "refused", "").isTransient())
+                .containsExactly(ErrorCode.STORAGE_FULL, ErrorCode.STORAGE_FAILED);
+        assertThat(new NodeStartException(ErrorCode.STORAGE_FAILED, "refused", "", new AccessDeniedException("/data"))
+                        .isTransient())
+                .isFalse();
+    }
+
+    @Test
+    void theUnitKeepsDataAndLogsPrivate() throws IOException {
+        assertThat(unit())
+                .containsEntry("UMask", "0077")
+                .containsEntry("StateDirectoryMode", "0700")
+                .containsEntry("LogsDirectoryMode", "0700");
+    }
+
+    @Test
+    void setupOpensAllFourPorts() throws NodeStartException {
+        NodeConfig node = setup("rl.invalid", "rl.invalid");
+
+        assertThat(listeners(node)).containsExactly("0.0.0.0:9401", "0.0.0.0:9092", "0.0.0.0:9480", "0.0.0.0:9501");
+        assertThat(node.kafka().orElseThrow().advertised().map(String::valueOf)).contains("rl.invalid:9092");
+    }
+
+    @Test
+    void nodesOnOneMachineGetDifferentPorts() throws NodeStartException {
+        List<String> hosts = List.of("127.0.0.1:9501", "127.0.0.1:9502", "127.0.0.1:9503");
+        List<String> listeners = new ArrayList<>();
+        for (String host : hosts) {
+            listeners.addAll(listeners(setup(String.join(",", hosts), host)));
+        }
+
+        assertThat(listeners).hasSize(12).doesNotHaveDuplicates();
+    }
+
+    private NodeConfig setup(String nodes, String host) throws NodeStartException {
+        TestStdio run = TestStdio.create(folder.resolve(host), Map.of(), "");
+        assertThat(run.run("setup", "--cluster", "prod", "--nodes", nodes, "--host", host))
+                .as(run.stderr())
+                .isZero();
+        return NodeConfig.load(run.stdio().serviceConfiguration(), Map.of(), Map.of());
+    }
+
+    private static List<String> listeners(NodeConfig node) {
+        return Stream.of(
+                        node.addresses().listen(),
+                        node.kafka().orElseThrow().listen(),
+                        node.http().orElseThrow(),
+                        node.addresses().raftListen())
+                .map(String::valueOf)
+                .toList();
+    }
+
+    private static Properties unit() throws IOException {
+        Properties unit = new Properties();
+        try (Reader text = Files.newBufferedReader(Path.of("../release/src/systemd/raftlog.service"))) {
+            unit.load(text);
+        }
+        return unit;
+    }
+}
