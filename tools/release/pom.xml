@@ -13,6 +13,11 @@
   <name>raftlog release</name>
   <description>What is installed: archive, Debian package, container image, and the list of what is in them.</description>
 
+  <properties>
+    <!-- Whoever distributes the package sets this with -Ddeb.maintainer. The project has no mailbox. -->
+    <deb.maintainer>The raftlog authors &lt;maintainers@raftlog.invalid&gt;</deb.maintainer>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.raftlog</groupId>
@@ -81,6 +86,21 @@
                   <dst>/lib/systemd/system/raftlog.service</dst>
                 </data>
                 <data>
+                  <type>file</type>
+                  <src>${project.basedir}/src/deb-files/default</src>
+                  <dst>/etc/default/raftlog</dst>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.basedir}/src/deb-files/completion</src>
+                  <dst>/usr/share/bash-completion/completions/raftlog</dst>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.basedir}/src/deb-files/copyright</src>
+                  <dst>/usr/share/doc/raftlog/copyright</dst>
+                </data>
+                <data>
                   <!-- The configuration lives in /etc, where an upgrade keeps an administrator's changes. -->
                   <type>link</type>
                   <linkName>/opt/raftlog/conf</linkName>
@@ -132,6 +152,7 @@
                   <arg value="${project.build.directory}/raftlog-${project.version}.tar.gz"/>
                   <arg value="${project.version}"/>
                   <arg value="${project.build.directory}/raftlog-${project.version}-image.tar"/>
+                  <arg value="${project.build.directory}/raftlog-${project.version}.cdx.json"/>
                 </exec>
               </target>
             </configuration>
