@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.fault.system.SystemTool;
+import io.raftlog.tools.cluster.NodeClassPath;
 import io.raftlog.tools.cluster.NodePlace;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,11 +17,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.jar.Attributes;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Simulates machines named rl1, rl2 and so on, using network, process and mount namespaces. Each machine's working
- * directory contains a raftlog archive whose launcher runs the current build. Changes to {@code /etc}, {@code /opt},
+ * directory contains a raftlog archive with the real launcher, which runs the current build. Changes to {@code /etc}, {@code /opt},
  * {@code /usr/local} and {@code /var} are kept in memory, and discarded with the machine. Requires root; see
  * {@link #unavailable}.
  *
@@ -40,30 +46,33 @@ final class NetworkHosts implements AutoCloseable {
             done
             hostname "$2"
             mkdir -p /etc/systemd/system /var/download
-            tar -czf /var/download/raftlog-1.tar.gz -C "$3" raftlog-1
+            tar -czf /var/download/raftlog-0.1.0.tar.gz -C "$3" raftlog-0.1.0
             cp "$4" /usr/local/bin/systemctl
             echo "$2 is on"
             exec cat
             """;
 
-    /** A fake {@code systemctl} that supports only the commands used in docs/operations.md. */
+    /** A fake {@code systemctl} that supports only the commands used in docs/operations.md. It does not restart a
+     * node, but writes its exit status to {@code /var/raftlog.status}. */
     private static final String SYSTEMCTL = """
             #!/bin/sh
             set -eu
             unit=/etc/systemd/system/raftlog.service
             pid=/var/raftlog.pid
+            status=/var/raftlog.status
             case "$*" in
             *stop* | *restart* | disable*)
-                kill "$(cat $pid)"
-                # This namespace's init does not reap children, so a zombie counts as stopped.
-                while grep -qs '^State:.[^Z]' "/proc/$(cat $pid)/status"; do sleep 0.1; done
+                [ -s $status ] || kill "$(cat $pid)"
+                until [ -s $status ]; do sleep 0.1; done
                 ;;
             esac
             case "$*" in
             *start* | enable*)
                 export LOGS_DIRECTORY="/var/log/$(sed -n 's/^LogsDirectory=//p' $unit)"
-                setsid $(sed -n 's/^ExecStart=//p' $unit) </dev/null >>/var/journal 2>&1 &
-                echo $! >$pid
+                rm -f $pid $status
+                setsid sh -c "$(sed -n 's/^ExecStart=//p' $unit) &"' echo $! >$0; wait $!; echo $? >$1' $pid $status \\
+                    </dev/null >>/var/journal 2>&1 &
+                until [ -s $pid ]; do sleep 0.1; done
                 ;;
             esac
             """;
@@ -86,7 +95,7 @@ final class NetworkHosts implements AutoCloseable {
 
     /** @param folder the directory for the machines' files */
     static NetworkHosts on(Path folder, int count) throws IOException {
-        writeArchive(folder.resolve("raftlog-1"));
+        writeDistribution(folder, "0.1.0");
         var hosts = new NetworkHosts(folder, NodeCables.create(count));
         try {
             for (int number = 1; number <= count; number++) {
@@ -100,10 +109,27 @@ final class NetworkHosts implements AutoCloseable {
         }
     }
 
-    private static void writeArchive(Path content) throws IOException {
+    /** Writes the content of an archive. Its main jar has only a manifest, which names the classes of this build. */
+    private static void writeDistribution(Path folder, String version) throws IOException {
+        Path content = folder.resolve("raftlog-" + version);
         Path bin = Files.createDirectories(content.resolve("bin"));
-        Path command = Files.writeString(bin.resolve("raftlog"), "#!/bin/sh\nexec " + Shell.built() + " \"$@\"\n");
+        Path command = Files.writeString(bin.resolve("raftlog"), Repository.read("tools/src/main/dist/bin/raftlog"));
         command.toFile().setExecutable(true);
+        // All machines share the memory and the cores of one host.
+        Files.writeString(
+                Files.createDirectories(content.resolve("conf")).resolve("server-jvm.options"),
+                Repository.read("tools/src/main/dist/conf/server-jvm.options")
+                        + "-Xms128m\n-Xmx384m\n-XX:TieredStopAtLevel=1\n");
+        var manifest = new Manifest();
+        manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
+        manifest.getMainAttributes()
+                .put(
+                        Attributes.Name.CLASS_PATH,
+                        Stream.of(NodeClassPath.ofThisBuild().split(File.pathSeparator))
+                                .map(entry -> Path.of(entry).toUri().toString())
+                                .collect(Collectors.joining(" ")));
+        Path jar = Files.createDirectories(content.resolve("lib")).resolve("raftlog-cli-" + version + ".jar");
+        new JarOutputStream(Files.newOutputStream(jar), manifest).close();
         Path systemd = Files.createDirectories(content.resolve("systemd"));
         Files.writeString(
                 systemd.resolve("raftlog.service"), Repository.read("tools/release/src/systemd/raftlog.service"));
@@ -159,17 +185,10 @@ final class NetworkHosts implements AutoCloseable {
     String run(String machine, String script) {
         try {
             Path printed = Files.createTempFile(folder, machine, ".txt");
-            List<String> command = new ArrayList<>(List.of("nsenter", "--target"));
-            command.add(Long.toString(process(machine)
-                    .children()
-                    .findFirst()
-                    .orElseThrow(() -> new IllegalStateException(machine + " is off"))
-                    .pid()));
-            command.addAll(List.of("--mount", "--uts", "--net", "--pid", "sh", "-euc", "cd /var/download\n" + script));
-            ProcessBuilder builder =
-                    new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(printed.toFile());
-            builder.environment().keySet().removeIf(name -> name.startsWith("RAFTLOG_"));
-            Process process = builder.start();
+            Process process = command(machine, script)
+                    .redirectErrorStream(true)
+                    .redirectOutput(printed.toFile())
+                    .start();
             boolean ended = process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS);
             process.destroyForcibly();
             String text = Files.readString(printed, UTF_8);
@@ -184,6 +203,27 @@ final class NetworkHosts implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new AssertionError(e);
         }
+    }
+
+    /** Returns a builder for a process that runs the script on the machine. The process ends with the machine. */
+    ProcessBuilder command(String machine, String script) {
+        List<String> command = new ArrayList<>(List.of("nsenter", "--target"));
+        command.add(Long.toString(process(machine)
+                .children()
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException(machine + " is off"))
+                .pid()));
+        command.addAll(List.of("--mount", "--uts", "--net", "--pid", "sh", "-euc", "cd /var/download\n" + script));
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().keySet().removeIf(name -> name.startsWith("RAFTLOG_"));
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        return builder;
+    }
+
+    /** Puts the archive of another version, with the same classes, into the machine's working directory. */
+    void download(String machine, String version) throws IOException {
+        writeDistribution(folder, version);
+        run(machine, "tar -czf raftlog-%s.tar.gz -C '%s' raftlog-%s".formatted(version, folder, version));
     }
 
     private Process process(String machine) {

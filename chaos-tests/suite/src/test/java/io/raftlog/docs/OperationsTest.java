@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.tier.LongRunning;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -11,17 +13,23 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of {@code docs/operations.md} on simulated machines. */
-@LongRunning("four nodes on network hosts, which are replaced and removed")
+/**
+ * Runs the commands of {@code docs/operations.md} on simulated machines, while {@link OperationsClients} write and read
+ * on another one.
+ */
+@LongRunning("four nodes on network hosts, which are replaced, removed and upgraded")
 class OperationsTest {
     /**
      * Matches a step in docs/operations.md: either a code block with the machines to run it on, or an HTML comment that
      * describes an event, such as the replacement of a machine.
      */
     private static final Pattern STEP =
-            Pattern.compile("(?ms)^```sh\n# on ([^\n]*)\n(.*?)^```$|^<!-- (rl\\d) (.*?) -->$");
+            Pattern.compile("(?ms)^```sh\n# on ([^\n]*)\n(.*?)^```$|^<!-- (rl\\d(?:, rl\\d)*) (.*?) -->$");
 
     private static final Pattern FILE = Pattern.compile("(?ms)^```text\n(cluster.id=.*?)^```$");
+
+    /** The steps that install and start the cluster, and wait until it is healthy. */
+    private static final int STEPS_BEFORE_CLIENTS = 3;
 
     @TempDir
     private Path folder;
@@ -32,26 +40,74 @@ class OperationsTest {
         String page = Repository.read("docs/operations.md");
         List<MatchResult> steps = STEP.matcher(page).results().toList();
         assertThat(steps).as("blocks and comments").hasSize(page.split("(?m)^```sh$|^<!--", -1).length - 1);
-        try (NetworkHosts hosts = NetworkHosts.on(folder, 4)) {
-            for (MatchResult step : steps) {
-                if (step.group(1) == null) {
-                    applyEvent(hosts, step.group(3), step.group(4), steps);
-                } else {
-                    for (String machine : step.group(1).split(", ")) {
-                        hosts.run(machine, step.group(2));
-                    }
+        try (NetworkHosts hosts = NetworkHosts.on(folder, 5)) {
+            for (MatchResult step : steps.subList(0, STEPS_BEFORE_CLIENTS)) {
+                run(hosts, step, steps);
+            }
+            Process clients = startClients(hosts);
+            check(clients, "the start");
+            for (MatchResult step : steps.subList(STEPS_BEFORE_CLIENTS, steps.size())) {
+                run(hosts, step, steps);
+                // After an event, the cluster may need the next block to be available.
+                if (step.group(1) != null) {
+                    check(clients, step.group());
                 }
             }
+
+            assertThat(hosts.run(
+                            "rl1",
+                            "find /var/lib/raftlog /var/log/raftlog /var/backups/raftlog raftlog-bundle-*.zip"
+                                    + " -ignore_readdir_race -perm /077"))
+                    .as("files that other users can access")
+                    .isEmpty();
             assertThat(hosts.run("rl1", "cat /etc/raftlog/node.properties"))
                     .isEqualTo(FILE.matcher(page)
                             .results()
                             .findFirst()
                             .orElseThrow()
                             .group(1));
-            assertThat(hosts.run("rl1", "raftlog consume orders -e -b rl1:9401"))
+            assertThat(hosts.run("rl1", "raftlog consume orders -e"))
                     .isEqualTo(hosts.run("rl1", "raftlog consume orders -e -b rl4:9401"))
                     .containsOnlyOnce("hello");
         }
+    }
+
+    private static void run(NetworkHosts hosts, MatchResult step, List<MatchResult> steps) throws Exception {
+        boolean isBlock = step.group(1) != null;
+        for (String machine : step.group(isBlock ? 1 : 3).split(", ")) {
+            if (isBlock) {
+                hosts.run(machine, step.group(2));
+            } else {
+                applyEvent(hosts, machine, step.group(4), steps);
+            }
+        }
+    }
+
+    private Process startClients(NetworkHosts hosts) throws IOException {
+        // Like the nodes, clients must not cache the old address of a machine for long.
+        String script = "exec \"$JAVA_HOME/bin/java\" -Xmx256m -XX:TieredStopAtLevel=1 -Dsun.net.inetaddr.ttl=5"
+                + " -Dnetworkaddress.cache.ttl=5 " + OperationsClients.class.getName()
+                + " rl1:9401,rl2:9401,rl3:9401 rl1:9092,rl2:9092,rl3:9092";
+        ProcessBuilder clients =
+                hosts.command("rl5", script).redirectError(clientErrors().toFile());
+        clients.environment().put("CLASSPATH", System.getProperty("java.class.path"));
+        return clients.start();
+    }
+
+    /** Fails unless the clients make progress on every partition, and have lost and duplicated nothing so far. */
+    private void check(Process clients, String step) throws IOException {
+        if (clients.isAlive()) {
+            clients.getOutputStream().write('\n');
+            clients.getOutputStream().flush();
+        }
+        boolean checked = clients.inputReader().lines().anyMatch(OperationsClients.CHECKED::equals);
+        assertThat(checked)
+                .as("the clients after %s%n%s", step, Files.readString(clientErrors()))
+                .isTrue();
+    }
+
+    private Path clientErrors() {
+        return folder.resolve("clients.txt");
     }
 
     private static void applyEvent(NetworkHosts hosts, String machine, String what, List<MatchResult> steps)
@@ -64,11 +120,19 @@ class OperationsTest {
                 hosts.run(machine, steps.get(1).group(2));
             }
             case "gets raftlog" -> hosts.run(machine, steps.get(0).group(2));
+            case "has stopped for good" -> hosts.run(machine, """
+                        until [ -s /var/raftlog.status ]; do sleep 0.1; done
+                        grep ^RestartPreventExitStatus= /etc/systemd/system/raftlog.service | grep -wf /var/raftlog.status
+                        """);
+            case "download 0.2.0" -> hosts.download(machine, "0.2.0");
+            case "run 0.2.0", "runs 0.1.0" ->
+                assertThat(hosts.run(machine, "cat /proc/$(cat /var/raftlog.pid)/cmdline"))
+                        .contains("raftlog-cli-" + what.split(" ")[1] + ".jar");
             case "is a new cluster" -> {
                 hosts.replace(machine);
                 hosts.run(machine, steps.get(0).group(2));
                 hosts.run(machine, steps.get(1).group(2).replace("rl1,rl2,rl3", machine));
-                hosts.run(machine, "raftlog cluster health --wait 60s -b " + machine + ":9401");
+                hosts.run(machine, "raftlog cluster health --wait 60s");
             }
             default -> throw new AssertionError(machine + " " + what);
         }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +41,12 @@ class ReadmeTest {
                 "client-sdk/junit/src/test/java/io/raftlog/junit/OrdersTest.java"
             })
     void theJavaExamplesMatchTheirSources(String file) throws IOException {
-        assertThat(ReadmeBlocks.java()).contains(markedRegion(file));
+        String imports = Repository.read(file)
+                .lines()
+                .filter(line -> line.startsWith("import "))
+                .collect(Collectors.joining("\n"));
+
+        assertThat(ReadmeBlocks.java()).containsAnyOf(markedRegion(file), imports + "\n\n" + markedRegion(file));
     }
 
     /** {@code .ci/outside/run} runs this example. */

@@ -63,8 +63,10 @@ class UnreachablePortsTest {
             hosts.move("rl3");
             hosts.run(
                     "rl3",
-                    "printf 'listen=%s:9401\nraft.listen=%s:9501\n' " + hosts.address("rl3") + " "
-                            + hosts.address("rl3") + " >>/etc/raftlog/node.properties\n" + START);
+                    """
+                    sed -i /listen=/d /etc/raftlog/node.properties
+                    printf '%%s=%s:%%s\\n' listen 9401 raft.listen 9501 kafka.listen 9092 http.listen 9480 >>/etc/raftlog/node.properties
+                    """.formatted(hosts.address("rl3")) + START);
             hosts.run("rl1", HEALTH + " --wait 60s");
         }
     }

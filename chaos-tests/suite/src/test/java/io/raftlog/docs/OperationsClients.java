@@ -1,0 +1,225 @@
+package io.raftlog.docs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.client.ProducerRecord;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Serdes;
+import io.raftlog.client.admin.NewTopic;
+import io.raftlog.common.DaemonThreads;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The application that {@link OperationsTest} runs during all procedures: a producer and a group consumer of Kafka's
+ * client, and the same of the SDK. Both producers write consecutive numbers to all partitions of one topic, and both
+ * consumers read everything.
+ *
+ * <p>For each line on standard input, the program checks all records so far and prints {@value #CHECKED}. Any failure,
+ * even of a single send, ends it.
+ */
+final class OperationsClients {
+    static final String CHECKED = "checked";
+
+    private static final String TOPIC = "load";
+    private static final int PARTITIONS = 4;
+    private static final long SEND_INTERVAL_MS = 100;
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration CHECK_TIMEOUT = Duration.ofMinutes(2);
+
+    private record Position(int partition, long offset) {}
+
+    /** Sends a record to a partition, and reports the result through {@link Writer#completed}. */
+    private interface Sender {
+        void send(int partition, String value);
+    }
+
+    private OperationsClients() {}
+
+    /** The arguments are the bootstrap addresses of the SDK and of Kafka's client. */
+    public static void main(String[] arguments) throws IOException {
+        Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> fail(failure));
+        RaftlogClient client = RaftlogClient.connect(arguments[0]);
+        client.admin()
+                .createTopic(NewTopic.of(TOPIC).withPartitions(PARTITIONS))
+                .join();
+        Map<String, Object> kafka = Map.of(
+                "bootstrap.servers",
+                arguments[1],
+                "group.id",
+                "kafka",
+                "auto.offset.reset",
+                "earliest",
+                "request.timeout.ms",
+                10_000);
+        List<Writer> writers = List.of(sdkWriter(client), kafkaWriter(kafka));
+        List<Reader> readers = List.of(sdkReader(client), kafkaReader(kafka));
+
+        var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+        while (requests.readLine() != null) {
+            for (Writer writer : writers) {
+                // The count includes a record for each partition that is sent after the request.
+                int count = writer.sent.get() + PARTITIONS;
+                readers.forEach(reader -> reader.check(writer, count));
+            }
+            System.out.println(CHECKED);
+        }
+        System.exit(0);
+    }
+
+    private static void fail(Throwable failure) {
+        failure.printStackTrace();
+        Runtime.getRuntime().halt(1);
+    }
+
+    private static Writer sdkWriter(RaftlogClient client) {
+        var producer = client.producer(Serdes.string(), Serdes.string()).build();
+        var writer = new Writer("sdk");
+        return writer.start((partition, value) -> producer.send(
+                        ProducerRecord.of(TOPIC, "", value).withPartition(partition))
+                .whenComplete((written, failure) ->
+                        writer.completed(value, partition, failure == null ? written.offset() : -1, failure)));
+    }
+
+    private static Writer kafkaWriter(Map<String, Object> settings) {
+        var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+        var writer = new Writer("kafka");
+        return writer.start((partition, value) -> producer.send(
+                new org.apache.kafka.clients.producer.ProducerRecord<>(TOPIC, partition, "", value),
+                (written, failure) ->
+                        writer.completed(value, partition, failure == null ? written.offset() : -1, failure)));
+    }
+
+    private static Reader sdkReader(RaftlogClient client) {
+        var reader = new Reader("the SDK's consumer");
+        DaemonThreads.start("sdk-consumer", () -> {
+            var consumer = client.consumer(Serdes.string(), Serdes.string())
+                    .group("sdk")
+                    .topics(TOPIC)
+                    .build();
+            while (true) {
+                consumer.poll(POLL_TIMEOUT).forEach(it -> reader.received(it.partition(), it.offset(), it.value()));
+            }
+        });
+        return reader;
+    }
+
+    private static Reader kafkaReader(Map<String, Object> settings) {
+        var reader = new Reader("Kafka's consumer");
+        DaemonThreads.start("kafka-consumer", () -> {
+            var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+            consumer.subscribe(List.of(TOPIC));
+            while (true) {
+                consumer.poll(POLL_TIMEOUT).forEach(it -> reader.received(it.partition(), it.offset(), it.value()));
+            }
+        });
+        return reader;
+    }
+
+    /** The records that one producer has sent, and where they were acknowledged. Thread-safe. */
+    private static final class Writer {
+        private final String name;
+        private final AtomicInteger sent = new AtomicInteger();
+        private final Map<String, Position> acknowledged = new ConcurrentHashMap<>();
+
+        Writer(String name) {
+            this.name = name;
+        }
+
+        Writer start(Sender sender) {
+            Runnable sendNext = () -> {
+                int number = sent.getAndIncrement();
+                try {
+                    sender.send(number % PARTITIONS, value(number));
+                } catch (RuntimeException e) {
+                    fail(e);
+                }
+            };
+            Executors.newSingleThreadScheduledExecutor()
+                    .scheduleWithFixedDelay(sendNext, 0, SEND_INTERVAL_MS, TimeUnit.MILLISECONDS);
+            return this;
+        }
+
+        String value(int number) {
+            return name + " " + number;
+        }
+
+        void completed(String value, int partition, long offset, @Nullable Throwable failure) {
+            if (failure != null) {
+                fail(new AssertionError(value + " was not acknowledged", failure));
+            }
+            acknowledged.put(value, new Position(partition, offset));
+        }
+    }
+
+    /** The log as one consumer has seen it. Thread-safe. */
+    private static final class Reader {
+        private final String name;
+        private final List<NavigableMap<Long, String>> partitions = IntStream.range(0, PARTITIONS)
+                .<NavigableMap<Long, String>>mapToObj(partition -> new ConcurrentSkipListMap<>())
+                .toList();
+
+        Reader(String name) {
+            this.name = name;
+        }
+
+        /** A group delivers at least once, so an offset may come again after a rebalance, but with the same record. */
+        void received(int partition, long offset, @Nullable String value) {
+            assertThat(partitions.get(partition).put(offset, String.valueOf(value)))
+                    .isIn(null, value);
+        }
+
+        /**
+         * Waits until the first {@code count} records of the writer are acknowledged, and were read at their offsets.
+         * Then checks that each partition has the writer's records in order, with no gap and no duplicate.
+         */
+        void check(Writer writer, int count) {
+            for (int number = 0; number < count; number++) {
+                String value = writer.value(number);
+                awaitCondition("the acknowledgement of " + value, () -> writer.acknowledged.containsKey(value));
+                Position at = writer.acknowledged.getOrDefault(value, new Position(0, -1));
+                NavigableMap<Long, String> log = partitions.get(at.partition());
+                awaitCondition(name + " reads " + value + " at " + at, () -> value.equals(log.get(at.offset())));
+            }
+            for (int partition = 0; partition < PARTITIONS; partition++) {
+                List<String> read = partitions.get(partition).values().stream()
+                        .filter(value -> value.startsWith(writer.name))
+                        .toList();
+                assertThat(read)
+                        .as("%s, partition %d", name, partition)
+                        .isEqualTo(IntStream.iterate(partition, number -> number + PARTITIONS)
+                                .limit(read.size())
+                                .mapToObj(writer::value)
+                                .toList());
+            }
+        }
+
+        private static void awaitCondition(String description, Callable<Boolean> condition) {
+            await(description)
+                    .pollInSameThread()
+                    .dontCatchUncaughtExceptions()
+                    .pollDelay(Duration.ZERO)
+                    .atMost(CHECK_TIMEOUT)
+                    .until(condition);
+        }
+    }
+}
