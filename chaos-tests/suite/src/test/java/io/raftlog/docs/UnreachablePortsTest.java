@@ -61,9 +61,7 @@ class UnreachablePortsTest {
             // Case: a node's address has changed since the cluster was founded. The other nodes are not restarted.
             hosts.run("rl3", STOP + "\nip rule del pref 1");
             hosts.move("rl3");
-            hosts.run(
-                    "rl3",
-                    """
+            hosts.run("rl3", """
                     sed -i /listen=/d /etc/raftlog/node.properties
                     printf '%%s=%s:%%s\\n' listen 9401 raft.listen 9501 kafka.listen 9092 http.listen 9480 >>/etc/raftlog/node.properties
                     """.formatted(hosts.address("rl3")) + START);

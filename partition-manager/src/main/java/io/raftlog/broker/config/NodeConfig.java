@@ -124,7 +124,10 @@ public record NodeConfig(
 
     /** Returns the Raft addresses of the founding nodes, except this node's. */
     public List<NodeAddress> otherFounders() {
-        return foundingNodes.stream().filter(node -> node.nodeId() != nodeId).map(RaftMember::address).toList();
+        return foundingNodes.stream()
+                .filter(node -> node.nodeId() != nodeId)
+                .map(RaftMember::address)
+                .toList();
     }
 
     /** Returns the definitions of all configuration keys except the internal ones. */

@@ -67,7 +67,8 @@ class ServiceTest {
         NodeConfig node = setup("rl.invalid", "rl.invalid");
 
         assertThat(listeners(node)).containsExactly("0.0.0.0:9401", "0.0.0.0:9092", "0.0.0.0:9480", "0.0.0.0:9501");
-        assertThat(node.kafka().orElseThrow().advertised().map(String::valueOf)).contains("rl.invalid:9092");
+        assertThat(node.kafka().orElseThrow().listeners().get(0).advertised().map(String::valueOf))
+                .contains("rl.invalid:9092");
     }
 
     @Test
@@ -92,7 +93,7 @@ class ServiceTest {
     private static List<String> listeners(NodeConfig node) {
         return Stream.of(
                         node.addresses().listen(),
-                        node.kafka().orElseThrow().listen(),
+                        node.kafka().orElseThrow().listeners().get(0).listen(),
                         node.http().orElseThrow(),
                         node.addresses().raftListen())
                 .map(String::valueOf)

@@ -64,7 +64,7 @@ public record InstalledNode(@Nullable Path file, Map<String, String> environment
     /** The address of this node for Kafka's clients. Throws {@link CommandFailure} if it has no Kafka listener. */
     String kafkaServers() {
         return config().kafka()
-                .map(kafka -> connectable(kafka.listen()).toString())
+                .map(kafka -> connectable(kafka.listeners().get(0).listen()).toString())
                 .orElseThrow(() -> CommandFailure.usage(
                         "this machine's node has no kafka.listen",
                         "name the ports for Kafka clients:  -b HOST:PORT,.."));
