@@ -129,7 +129,7 @@ final class BackgroundTasks implements AutoCloseable {
         UUID metadataGroupId = consensus.metadata().groupId();
         MetadataReplica replica = new MetadataReplica(
                 config.nodeId(),
-                config.foundingNodes(),
+                consensus.metadata().contacts(),
                 storage.directory().hasJoined(),
                 new HostedMetadataReplica(consensus.host(), storage.directory(), metadataGroupId, config),
                 other -> consensus.host().peers().probe(metadataGroupId, other));
@@ -153,10 +153,12 @@ final class BackgroundTasks implements AutoCloseable {
      * Starts the tasks. No replica is opened, moved or served before the node is registered: until then its copy of the
      * metadata may be outdated.
      *
+     * @param registered runs on the registration's thread before the gate opens, and may block
      * @return a future that fails if the cluster refuses the node
      */
-    CompletableFuture<Void> start(ServingGate gate) {
+    CompletableFuture<Void> start(ServingGate gate, Runnable registered) {
         CompletableFuture<Void> admitted = registration.outcome().thenRun(() -> {
+            registered.run();
             gate.open();
             images.listen(image -> {
                 if (!registration.isKnownTo(image)) {

@@ -85,7 +85,11 @@ record Consensus(
         node.notices().add(() -> NodeNotices.staleMetadata(config.nodeId(), freshness));
         node.notices().add(new MetadataVoterStatus(config.nodeId(), metadataGroupId, groups, images::latest)::notices);
         HostedMetadataGroup metadata = new HostedMetadataGroup(
-                host, metadataGroupId, config.foundingNodes(), images::latest, MetadataGroup.TIMEOUT);
+                host,
+                metadataGroupId,
+                storage.generation().contacts(config.foundingNodes()),
+                images::latest,
+                MetadataGroup.TIMEOUT);
         return new Consensus(
                 host,
                 groups,
@@ -153,7 +157,11 @@ record Consensus(
                         config.storage().raftLog(),
                         () -> node.images().latest().level(),
                         new KnownNodes(
-                                config.clusterId(), metadataGroupId, config.foundingNodes(), node.images()::latest)),
+                                config.clusterId(),
+                                metadataGroupId,
+                                storage.generation().contacts(config.foundingNodes()),
+                                node.images()::latest,
+                                storage.generation())),
                 groupId -> {
                     if (!groupId.equals(metadataGroupId)) {
                         return storage.replicas().open(PartitionId.fromUuid(groupId));

@@ -41,10 +41,12 @@ public final class Node implements AutoCloseable {
     private final Serving serving;
     private final LeadershipHandover handover;
     private final BackgroundTasks tasks;
+    private final Recovery recovery;
     private final HaltHistory halts;
     private final Resources resources;
     private final AtomicBoolean stopping = new AtomicBoolean();
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    private volatile boolean closed;
 
     private Node(
             NodeConfig config,
@@ -52,6 +54,7 @@ public final class Node implements AutoCloseable {
             Serving serving,
             LeadershipHandover handover,
             BackgroundTasks tasks,
+            Recovery recovery,
             HaltHistory halts,
             Resources resources) {
         this.config = config;
@@ -59,6 +62,7 @@ public final class Node implements AutoCloseable {
         this.serving = serving;
         this.handover = handover;
         this.tasks = tasks;
+        this.recovery = recovery;
         this.halts = halts;
         this.resources = resources;
     }
@@ -99,6 +103,14 @@ public final class Node implements AutoCloseable {
         return stopped.copy();
     }
 
+    /**
+     * Whether the node has stopped only to be started again. A recovery of the metadata from a lost majority needs
+     * that, and the caller must do it.
+     */
+    public boolean needsRestart() {
+        return recovery.ended().isDone() && !recovery.ended().isCompletedExceptionally() && !closed;
+    }
+
     /** Returns the note about this node's most recent halt; empty if the node has never halted. */
     public Optional<HaltNote> haltedBefore() {
         return halts.before();
@@ -134,6 +146,7 @@ public final class Node implements AutoCloseable {
      */
     @Override
     public void close() {
+        closed = true;
         stop(null);
     }
 
@@ -151,19 +164,26 @@ public final class Node implements AutoCloseable {
         Consensus consensus = Consensus.start(context, storage, coordinator);
         LogMaintenance logs = resources.add(new LogMaintenance(
                 config, context.images(), storage.replicas(), context.clock(), consensus.reports()::report));
-        Serving serving = Serving.start(context, storage, consensus, logs, coordinator);
+        Recovery recovery = Recovery.start(context, storage, consensus);
+        Serving serving = Serving.start(context, storage, consensus, logs, coordinator, recovery);
         BackgroundTasks tasks = resources.add(new BackgroundTasks(context, storage, consensus, serving, logs));
         var handover =
                 new LeadershipHandover(consensus.groups(), config.timing().election(), consensus.liveness()::mayLead);
-        return new Node(config, context.monitoring(), serving, handover, tasks, storage.halts(), resources);
+        return new Node(config, context.monitoring(), serving, handover, tasks, recovery, storage.halts(), resources);
     }
 
     private void startTasks() {
-        tasks.start(serving.gate()).thenCompose(admitted -> tasks.removed()).exceptionally(refused -> {
-            // Stop on a new thread: this is the registration thread, and stopping waits for it to end.
-            new Thread(() -> refused(refused), "raftlog-stop").start();
-            return null;
+        recovery.ended().whenComplete((restart, fenced) -> {
+            serving.gate().stop();
+            new Thread(fenced == null ? () -> stop(null) : () -> refused(fenced), "raftlog-stop").start();
         });
+        tasks.start(serving.gate(), recovery::registered)
+                .thenCompose(admitted -> tasks.removed())
+                .exceptionally(refused -> {
+                    // Stop on a new thread: this is the registration thread, and stopping waits for it to end.
+                    new Thread(() -> refused(refused), "raftlog-stop").start();
+                    return null;
+                });
     }
 
     private void refused(Throwable failure) {
@@ -182,7 +202,10 @@ public final class Node implements AutoCloseable {
         tasks.stopBalancing();
         try {
             // Keep serving during the handover, so that clients are redirected to the new leaders.
-            handover.handOverBeforeStop(HANDOVER_TIMEOUT);
+            // A node that has left its generation reaches no successor.
+            if (!recovery.ended().isDone()) {
+                handover.handOverBeforeStop(HANDOVER_TIMEOUT);
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -30,6 +30,11 @@ final class NodeNotices {
         sources.add(source);
     }
 
+    /** Adds a source whose notices explain the others. Refusals name only the first notice. */
+    void addFirst(Supplier<List<StatusNotice>> source) {
+        sources.add(0, source);
+    }
+
     List<StatusNotice> all() {
         return sources.stream().flatMap(source -> source.get().stream()).toList();
     }

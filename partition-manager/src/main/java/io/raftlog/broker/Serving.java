@@ -16,6 +16,7 @@ import io.raftlog.broker.api.MetadataHandler;
 import io.raftlog.broker.api.NodeStatusHandler;
 import io.raftlog.broker.api.PendingAppends;
 import io.raftlog.broker.api.ProduceHandler;
+import io.raftlog.broker.api.RecoveryHandler;
 import io.raftlog.broker.api.ReplicaHandler;
 import io.raftlog.broker.api.Routing;
 import io.raftlog.broker.api.ServingGate;
@@ -90,7 +91,12 @@ record Serving(
      * errors until {@link #gate} is open.
      */
     static Serving start(
-            NodeContext node, Storage storage, Consensus consensus, LogMaintenance logs, HostedGroups coordinator)
+            NodeContext node,
+            Storage storage,
+            Consensus consensus,
+            LogMaintenance logs,
+            HostedGroups coordinator,
+            Recovery recovery)
             throws NodeStartException {
         NodeConfig config = node.config();
         ServingGate gate = new ServingGate(node.notices()::all);
@@ -122,7 +128,7 @@ record Serving(
                 coordinator,
                 commands,
                 transactionGate);
-        Handlers handlers = handlers(node, storage, consensus, logs, shared);
+        Handlers handlers = handlers(node, storage, consensus, logs, recovery, shared);
         Map<String, NodeAddress> kafkaAddresses = new LinkedHashMap<>();
         for (NodeConfig.Listener each :
                 config.kafka().map(NodeConfig.KafkaListenerConfig::listeners).orElse(List.of())) {
@@ -184,7 +190,12 @@ record Serving(
             TransactionGate transactionGate) {}
 
     private static Handlers handlers(
-            NodeContext node, Storage storage, Consensus consensus, LogMaintenance logs, Shared shared) {
+            NodeContext node,
+            Storage storage,
+            Consensus consensus,
+            LogMaintenance logs,
+            Recovery recovery,
+            Shared shared) {
         NodeConfig config = node.config();
         NodeConfig.Limits limits = config.limits();
         NodeThreads threads = node.threads();
@@ -260,6 +271,7 @@ record Serving(
                 new TopicHandler(config.topicDefaults(), metadata, describer, clock),
                 new CompactionHandler(metadata, logs::maintainer, logs::compactSoon, clock),
                 new MembershipHandler(metadata, consensus.levels()),
+                new RecoveryHandler(config.clusterId(), recovery.coordinator()::recover),
                 status,
                 consensus.quorum(),
                 new GroupHandler(

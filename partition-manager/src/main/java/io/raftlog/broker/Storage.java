@@ -7,6 +7,7 @@ import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.DiskSpaceGuard;
+import io.raftlog.broker.storage.Generation;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.NativeCodecs;
 import io.raftlog.broker.storage.OpenReplicas;
@@ -14,6 +15,7 @@ import io.raftlog.broker.storage.ProducerCapacity;
 import io.raftlog.broker.storage.SeedReceiver;
 import io.raftlog.broker.storage.SeedSender;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.raft.FailStop;
 import java.util.List;
@@ -30,7 +32,12 @@ import java.util.function.Function;
  * @param failStop halts the node after a fatal error
  */
 record Storage(
-        DataDirectory directory, HaltHistory halts, FailStop failStop, DiskSpaceGuard space, OpenReplicas replicas) {
+        DataDirectory directory,
+        Generation generation,
+        HaltHistory halts,
+        FailStop failStop,
+        DiskSpaceGuard space,
+        OpenReplicas replicas) {
     private static final int INDEX_INTERVAL_BYTES = 4 << 10;
     private static final int MAX_SEED_DOWNLOADS = 2;
 
@@ -38,6 +45,7 @@ record Storage(
     static Storage open(NodeContext node, Function<HaltNotes, FailStop> halting) throws NodeStartException {
         NodeConfig config = node.config();
         DataDirectory directory = node.resources().add(DataDirectory.open(config));
+        Generation generation = Generation.open(config.nodeId(), new LocalDisk(), directory.root(), directory::hasData);
         HaltHistory halts = HaltHistory.open(directory, config.nodeId());
         node.notices().add(halts::notices);
         List<StatusNotice> codecs = NativeCodecs.prepare(config.nodeId(), directory.nativeLibraries());
@@ -59,6 +67,6 @@ record Storage(
         node.resources()
                 .add(new PeriodicTask("producers", () -> producers.update(replicas)))
                 .wake();
-        return new Storage(directory, halts, halting.apply(halts.notes()), space, replicas);
+        return new Storage(directory, generation, halts, halting.apply(halts.notes()), space, replicas);
     }
 }

@@ -17,6 +17,7 @@ import io.raftlog.metadata.v1.Move;
 import io.raftlog.metadata.v1.MoveReplicas;
 import io.raftlog.metadata.v1.OpenGroupLog;
 import io.raftlog.metadata.v1.RaiseLevel;
+import io.raftlog.metadata.v1.Recover;
 import io.raftlog.metadata.v1.RegisterNode;
 import io.raftlog.metadata.v1.RemoveNode;
 import io.raftlog.metadata.v1.ReplicaOfNode;
@@ -41,6 +42,9 @@ public final class Commands {
     /** The cluster level that introduced group configs. */
     public static final int GROUP_CONFIGS_LEVEL = 2;
 
+    /** The cluster level that introduced the recovery from a lost majority. */
+    public static final int RECOVERY_LEVEL = 2;
+
     private Commands() {}
 
     /** The lowest cluster level at which a command may be proposed. Below it, some nodes may not understand it. */
@@ -48,6 +52,7 @@ public final class Commands {
         return switch (command.getCommandCase()) {
             case CHANGE_TRANSACTIONS -> TRANSACTIONS_LEVEL;
             case ALTER_GROUP_CONFIGS -> GROUP_CONFIGS_LEVEL;
+            case MEMBERSHIP -> command.getMembership().hasRecover() ? RECOVERY_LEVEL : 1;
             // The level is raised one step at a time, except in a new cluster without nodes, which may start at any
             // level.
             case RAISE_LEVEL ->
@@ -232,6 +237,10 @@ public final class Commands {
 
     public static Command metadataReplicaRemoved(int nodeId) {
         return command(change().setMetadataReplicaRemoved(nodeId));
+    }
+
+    static Command recover(Recover recover) {
+        return command(change().setRecover(recover));
     }
 
     static ReplicaOfNode replica(PartitionId partition, int nodeId) {

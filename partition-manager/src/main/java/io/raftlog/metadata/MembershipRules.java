@@ -46,6 +46,7 @@ final class MembershipRules {
             case REPLICAS_BEGUN -> replicasBegun(change.getReplicasBegun());
             case REPLACE_METADATA_REPLICA -> replaceMetadataReplica(change.getReplaceMetadataReplica());
             case METADATA_REPLICA_REMOVED -> metadataReplicaRemoved(change.getMetadataReplicaRemoved());
+            case RECOVER -> new RecoveryRules(draft).recover(change.getRecover());
             case CHANGE_NOT_SET -> throw new IllegalArgumentException("empty membership change");
         };
     }
@@ -116,6 +117,13 @@ final class MembershipRules {
                             + " is being rebuilt; the partition is under-replicated until then",
                     "see the progress: raftlog partition list");
         }
+        if (inProgress.outgoing() == Reassignment.NO_NODE) {
+            return refuse(
+                    ErrorCode.CHANGE_IN_PROGRESS,
+                    draft.before().nameOf(partition) + " has lost replicas, and is under-replicated until they are"
+                            + " replaced",
+                    "see the progress: raftlog partition list");
+        }
         if (membership.state(inProgress.outgoing()) != NodeState.ACTIVE) {
             return draft.refused(draining(inProgress.outgoing()));
         }
@@ -174,6 +182,12 @@ final class MembershipRules {
             }
             case REMOVING -> moves.reassign(step.in(Reassignment.Phase.WIPING));
             case WIPING -> moves.reassign(step.in(Reassignment.Phase.QUEUED));
+            case RECOVERING, RECREATING, SHRINKING -> {
+                step.obsolete().stream()
+                        .filter(draft.nodes()::containsKey)
+                        .forEach(nodeId -> draft.change(it -> it.leave(step.partition(), nodeId)));
+                moves.end(step.partition());
+            }
         }
         return moves.settled();
     }
@@ -181,8 +195,10 @@ final class MembershipRules {
     private void added(Reassignment step) {
         if (!step.isRebuild()) {
             List<Integer> current = draft.replicas().getOrDefault(step.partition(), List.of());
-            draft.setReplicas(step.partition(), RebalancePlan.exchanged(current, step.outgoing(), step.incoming()));
-            draft.change(it -> it.leave(step.partition(), step.outgoing()));
+            draft.setReplicas(step.partition(), step.appliedTo(current));
+            if (step.outgoing() != Reassignment.NO_NODE) {
+                draft.change(it -> it.leave(step.partition(), step.outgoing()));
+            }
         }
         moves.towards(step.partition(), step.target());
     }
@@ -192,6 +208,8 @@ final class MembershipRules {
         int nodeId = replica.getNodeId();
         if (membership.hasLeft(partition, nodeId)) {
             draft.change(it -> it.replicaDeleted(partition, nodeId));
+            // An under-replicated partition may have waited for this node.
+            return moves.settled();
         }
         return draft.done();
     }

@@ -117,6 +117,10 @@ public final class MetadataCodec {
                 PartitionIds.fromProto(change.getReplicasBegun().getPartitionsList());
             case REPLACE_METADATA_REPLICA ->
                 ByteStrings.uuid(change.getReplaceMetadataReplica().getDirectoryId());
+            case RECOVER -> {
+                change.getRecover().getStepsList().forEach(MetadataCodec::fromProto);
+                change.getRecover().getStraysList().forEach(stray -> PartitionIds.fromProto(stray.getPartition()));
+            }
             case DRAIN_NODE, UNDRAIN_NODE, REMOVE_NODE, METADATA_REPLICA_REMOVED -> {}
             case CHANGE_NOT_SET -> throw unknownKind();
         }
@@ -237,6 +241,8 @@ public final class MetadataCodec {
                 .setIncoming(step.incoming())
                 .setOutgoing(step.outgoing())
                 .setPhase(ReassignmentStep.Phase.valueOf(step.phase().name()))
+                .setTerm(step.term())
+                .addAllObsolete(step.obsolete())
                 .build();
     }
 
@@ -246,7 +252,9 @@ public final class MetadataCodec {
                 step.getTargetList(),
                 step.getIncoming(),
                 step.getOutgoing(),
-                Reassignment.Phase.valueOf(step.getPhase().name()));
+                Reassignment.Phase.valueOf(step.getPhase().name()),
+                step.getTerm(),
+                step.getObsoleteList());
     }
 
     static io.raftlog.metadata.v1.GroupRecord toProto(GroupRecord record) {

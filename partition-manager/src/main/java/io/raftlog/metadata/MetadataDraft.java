@@ -171,6 +171,12 @@ final class MetadataDraft {
         return first;
     }
 
+    /** Skips the producer ids and the versions that lost entries of the metadata group may have used. */
+    void skipLostEntries() {
+        nextProducerId = RecoveryRules.firstProducerIdSinceRecovery(before) + RecoveryRules.GAP;
+        version += RecoveryRules.GAP;
+    }
+
     void raiseLevel(int to) {
         level = to;
         version++;

@@ -3,6 +3,7 @@ package io.raftlog.metadata;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transactions;
 import io.raftlog.metadata.v1.AlterGroupConfigs;
+import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.Move;
@@ -105,9 +106,17 @@ public final class MetadataState {
                 new Decision(image, groupLog.open(command.getOpenGroupLog().getEpoch()));
             case APPEND_GROUP_RECORDS -> new Decision(image, groupLog.append(command.getAppendGroupRecords()));
             case CHANGE_TRANSACTIONS -> changeTransactions(command.getChangeTransactions());
-            case MEMBERSHIP -> new MembershipRules(draft()).decide(command.getMembership());
+            case MEMBERSHIP -> changeMembership(command.getMembership());
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("empty command");
         };
+    }
+
+    private Decision changeMembership(ChangeMembership change) {
+        Decision decision = new MembershipRules(draft()).decide(change);
+        if (change.hasRecover() && !(decision.reply() instanceof MetadataReply.Refused)) {
+            RecoveryRules.fence(change.getRecover(), transactions);
+        }
+        return decision;
     }
 
     private Decision deleteTopic(UUID topicId) {

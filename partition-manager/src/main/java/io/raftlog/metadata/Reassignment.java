@@ -2,6 +2,7 @@ package io.raftlog.metadata;
 
 import io.raftlog.model.PartitionId;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A change of a partition's replicas that is in progress. If several replicas move, they do so one at a time.
@@ -10,6 +11,8 @@ import java.util.List;
  * a move, from outgoing to incoming:      QUEUED → ADDING → done, or again for the next replica
  * a cancelled move:                       ADDING → REVERTING → ended
  * a rebuild, where both are the same:     REMOVING → WIPING → QUEUED → ADDING → done
+ * an additional replica, no outgoing:     QUEUED → ADDING → done
+ * a recovery, where both are absent:      RECOVERING, RECREATING or SHRINKING → done
  * </pre>
  *
  * <p>The group's leader executes ADDING, REVERTING and REMOVING, and reports each when it is committed in the group.
@@ -17,8 +20,20 @@ import java.util.List;
  * leader can continue at any point. Immutable.
  *
  * @param target the final replica nodes; the first is the preferred leader
+ * @param term in a recovery, the term in which the group continues
+ * @param obsolete in a recovery, the nodes that delete their replicas when it is done
  */
-public record Reassignment(PartitionId partition, List<Integer> target, int incoming, int outgoing, Phase phase) {
+public record Reassignment(
+        PartitionId partition,
+        List<Integer> target,
+        int incoming,
+        int outgoing,
+        Phase phase,
+        long term,
+        List<Integer> obsolete) {
+
+    /** The value of {@code incoming} or {@code outgoing} if there is no such node. */
+    public static final int NO_NODE = 0;
     /** The step that the reassignment has to execute next. */
     public enum Phase {
         /** The reassignment is queued, because the number of concurrent copies is limited to save bandwidth. */
@@ -30,16 +45,45 @@ public record Reassignment(PartitionId partition, List<Integer> target, int inco
         /** The lost or damaged replica is removed from its group. */
         REMOVING,
         /** The replica is no longer in the group; its node deletes the files. */
-        WIPING
+        WIPING,
+        /** The group has lost its majority. The only target node takes it over with the entries that it has. */
+        RECOVERING,
+        /** The group has no usable replica left. The only target node creates it again, empty. */
+        RECREATING,
+        /** The group has a majority. Its leader makes the target nodes the voters, which drops the lost ones. */
+        SHRINKING
     }
 
     public Reassignment {
         target = List.copyOf(target);
+        obsolete = List.copyOf(obsolete);
+    }
+
+    /** Creates a move or a rebuild. */
+    public Reassignment(PartitionId partition, List<Integer> target, int incoming, int outgoing, Phase phase) {
+        this(partition, target, incoming, outgoing, phase, 0, List.of());
+    }
+
+    /** Whether this is a step of a recovery from a lost majority. */
+    public boolean isRecovery() {
+        return isTakeover() || phase == Phase.SHRINKING;
+    }
+
+    /** Whether the target node continues the group without a quorum, which may lose acknowledged records. */
+    public boolean isTakeover() {
+        return phase == Phase.RECOVERING || phase == Phase.RECREATING;
+    }
+
+    /** Returns the replicas after the incoming node has replaced the outgoing one, or was added if there is none. */
+    public List<Integer> appliedTo(List<Integer> replicas) {
+        return outgoing == NO_NODE
+                ? Stream.concat(replicas.stream(), Stream.of(incoming)).toList()
+                : RebalancePlan.exchanged(replicas, outgoing, incoming);
     }
 
     /** Whether a replica is rebuilt on its own node. */
     public boolean isRebuild() {
-        return incoming == outgoing;
+        return incoming == outgoing && !isRecovery();
     }
 
     public boolean involves(int nodeId) {
@@ -53,6 +97,6 @@ public record Reassignment(PartitionId partition, List<Integer> target, int inco
 
     /** The same reassignment in another phase. */
     public Reassignment in(Phase next) {
-        return new Reassignment(partition, target, incoming, outgoing, next);
+        return new Reassignment(partition, target, incoming, outgoing, next, term, obsolete);
     }
 }

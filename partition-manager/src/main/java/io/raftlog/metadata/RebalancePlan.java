@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /**
  * Plans the moves that balance replicas and preferred leaders across the nodes. The result is stable: planning again
@@ -50,6 +52,17 @@ final class RebalancePlan {
                         .thenComparingInt(nodeId -> leads ? leadershipsOf(nodeId) : 0)
                         .thenComparingInt(nodeId -> nodeId))
                 .map(incoming -> place(partition, exchanged(current, leaving, incoming)));
+    }
+
+    /** Plans one more replica of a partition, and returns the new replica list; empty if no node can take it. */
+    Optional<List<Integer>> withOneMore(PartitionId partition, IntPredicate eligible) {
+        List<Integer> current = placed(partition);
+        return by(this::replicasOn, false).stream()
+                .filter(nodeId -> eligible.test(nodeId) && !current.contains(nodeId))
+                .findFirst()
+                .map(incoming -> place(
+                        partition,
+                        Stream.concat(current.stream(), Stream.of(incoming)).toList()));
     }
 
     /** The moves that balance replicas and leaders, leaving the {@code fixed} partitions unchanged. */

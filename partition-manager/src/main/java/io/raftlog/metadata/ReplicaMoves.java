@@ -112,10 +112,33 @@ final class ReplicaMoves {
                 evacuate(node.nodeId());
             }
         }
+        replenish();
         startQueued();
         for (RegisteredNode node : nodes) {
             if (draft.membership().state(node.nodeId()) == NodeState.LEAVING && isEmpty(node.nodeId())) {
                 draft.remove(node.nodeId(), node.directoryId());
+            }
+        }
+    }
+
+    /** Queues one more replica for each partition that a recovery has left with fewer than its replication factor. */
+    private void replenish() {
+        RebalancePlan plan = null;
+        for (RegisteredTopic topic : draft.topics()) {
+            for (int number = 0; number < topic.partitions().size(); number++) {
+                PartitionId partition = topic.partitionId(number);
+                if (topic.partitions().get(number).replicas().size() < topic.replicationFactor()
+                        && draft.membership().reassignment(partition).isEmpty()) {
+                    plan = plan == null ? plan() : plan;
+                    // A node must first delete its obsolete replica, whose log may conflict with the recovered one.
+                    plan.withOneMore(partition, nodeId -> !draft.membership().hasLeft(partition, nodeId))
+                            .ifPresent(target -> reassign(new Reassignment(
+                                    partition,
+                                    target,
+                                    target.get(target.size() - 1),
+                                    Reassignment.NO_NODE,
+                                    Reassignment.Phase.QUEUED)));
+                }
             }
         }
     }

@@ -53,6 +53,28 @@ record NodeFiles(Path root) {
         delete(partition(group));
     }
 
+    /** Copies the files of a stopped node's replica, for {@link #putBack}. */
+    void setAside(UUID group) throws IOException {
+        copy(raft(group), root.resolve("aside-raft"));
+        copy(partition(group), root.resolve("aside-partition"));
+    }
+
+    /** Restores the copied replica, as if it had received nothing since. */
+    void putBack(UUID group) throws IOException {
+        loseReplica(group);
+        Files.move(root.resolve("aside-raft"), raft(group));
+        Files.move(root.resolve("aside-partition"), partition(group));
+        Files.delete(root.resolve("raft/clean-shutdown"));
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        try (Stream<Path> files = Files.walk(from)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, to.resolve(from.relativize(file)));
+            }
+        }
+    }
+
     /** Deletes the data directory, as if the disk had been replaced. */
     void wipe() throws IOException {
         delete(root);

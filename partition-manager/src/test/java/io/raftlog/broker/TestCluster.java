@@ -34,6 +34,7 @@ import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -155,6 +156,26 @@ final class TestCluster implements AutoCloseable {
         stopping.node().close();
         running.remove(nodeId);
         stopping.client().close();
+    }
+
+    /** Waits until a recovery has stopped these nodes, and starts each again, as {@code raftlog server start} does. */
+    void restartAfterRecovery(Integer... nodeIds) throws NodeStartException {
+        List<Integer> remaining = new ArrayList<>(List.of(nodeIds));
+        while (!remaining.isEmpty()) {
+            Integer stopped = eventually()
+                    .until(
+                            () -> remaining.stream()
+                                    .filter(nodeId -> node(nodeId).stopped().isDone())
+                                    .findFirst(),
+                            Optional::isPresent)
+                    .orElseThrow();
+            assertThat(node(stopped).needsRestart())
+                    .as("node %d restarts", stopped)
+                    .isTrue();
+            stop(stopped);
+            launch(stopped);
+            remaining.remove(stopped);
+        }
     }
 
     void restartAll() throws Exception {

@@ -6,6 +6,7 @@ import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.Recover;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.EntryPosition;
@@ -167,6 +168,17 @@ class GoldenMetadataTest {
         commands.put("metadata-replica-removed", Commands.metadataReplicaRemoved(2));
         commands.put("replicas-begun", Commands.replicasBegun(2, List.of(PARTITION)));
         commands.put("replace-metadata-replica", Commands.replaceMetadataReplica(2, new UUID(9, 2)));
+        commands.put(
+                "recover",
+                Commands.recover(Recover.newBuilder()
+                        .setVersion(9)
+                        .addLostNodes(2)
+                        .setMetadataLost(true)
+                        .addSteps(MetadataCodec.toProto(new Reassignment(
+                                PARTITION, List.of(1), 0, 0, Reassignment.Phase.RECOVERING, 5, List.of(3))))
+                        .addStrays(Commands.replica(PARTITION, 3))
+                        .setNowMs(7)
+                        .build()));
         return commands;
     }
 

@@ -37,7 +37,7 @@ public interface ClusterNodes {
     /** The Raft group from which this node learns of other nodes. Its members count as nodes of the cluster. */
     Optional<UUID> metadataGroup();
 
-    /** The number of recoveries from a lost majority that this node has taken part in. Each handshake carries it. */
+    /** The cluster generation, which each recovery from a lost majority raises. Each handshake carries it. */
     default long generation() {
         return 0;
     }

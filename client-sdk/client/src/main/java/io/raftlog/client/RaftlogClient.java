@@ -1,8 +1,12 @@
 package io.raftlog.client;
 
 import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.RecoveryReport;
+import io.raftlog.client.error.OutcomeUnknownException;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.client.internal.RoutedClient;
+import java.util.Set;
 
 /**
  * A connection to a cluster. One client is enough for an application: its producers, consumers and admin share one
@@ -26,6 +30,19 @@ public interface RaftlogClient extends AutoCloseable {
     /** Like {@link #connect(String)}, with a full configuration. */
     static RaftlogClient connect(ClientConfig config) {
         return RoutedClient.connect(config);
+    }
+
+    /**
+     * Plans or begins a recovery from a lost majority, as {@code raftlog cluster recover} does. This is no method of
+     * {@link Admin}, because a client cannot connect to such a cluster. Blocks until a node has responded; the nodes
+     * then complete the recovery themselves. <b>A recovery may lose acknowledged records.</b>
+     *
+     * @param lostNodes the nodes that will not return with their data; may be empty in a dry run
+     * @throws RefusedException if nothing has lost its majority, or these are not the lost nodes
+     * @throws OutcomeUnknownException if the recovery may have begun; the call can be repeated
+     */
+    static RecoveryReport recover(ClientConfig config, Set<Integer> lostNodes, ChangeMode mode) {
+        return RoutedClient.recover(config, lostNodes, mode);
     }
 
     /** The id of the cluster. */

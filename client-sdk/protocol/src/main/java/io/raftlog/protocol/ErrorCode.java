@@ -39,6 +39,11 @@ public enum ErrorCode {
     INVALID_PLACEMENT(1021, false, DID_NOT_HAPPEN, "The replicas cannot be placed on these nodes."),
     CHANGE_IN_PROGRESS(1022, true, DID_NOT_HAPPEN, "Another change of the same replicas is in progress."),
     NODE_IN_USE(1023, false, DID_NOT_HAPPEN, "The node still holds replicas."),
+    RECOVERY_REFUSED(
+            1030,
+            false,
+            DID_NOT_HAPPEN,
+            "No majority is lost, or the nodes that are declared lost are not the lost ones."),
 
     NOT_LEADER(
             2001,
@@ -117,6 +122,16 @@ public enum ErrorCode {
     COORDINATOR_FAILED(4021, false, NO_REQUEST, "The group coordinator failed to start."),
     NO_MAJORITY(4030, false, NO_REQUEST, "The node has no contact with a majority of the nodes, so it is not ready."),
     LISTENER_MISSING(4031, false, NO_REQUEST, "The node lacks a listener that another node has."),
+    MAJORITY_LOST(
+            4040,
+            false,
+            NO_REQUEST,
+            "A majority of the nodes has lost its metadata. Waiting does not help: see raftlog cluster recover."),
+    NODE_FENCED(
+            4041,
+            false,
+            DID_NOT_HAPPEN,
+            "The cluster was recovered without this node, whose data belongs to an abandoned history."),
 
     TIMED_OUT(5001, true, UNKNOWN, "The request timed out; it may have taken effect."),
     NOT_SENT(5002, true, DID_NOT_HAPPEN, "The deadline passed before anything was sent."),

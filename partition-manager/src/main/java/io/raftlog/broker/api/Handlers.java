@@ -10,6 +10,7 @@ public record Handlers(
         TopicHandler topics,
         CompactionHandler compaction,
         MembershipHandler membership,
+        RecoveryHandler recovery,
         NodeStatusHandler nodeStatus,
         QuorumHandler quorum,
         GroupHandler groups,

@@ -148,6 +148,7 @@ public final class MembershipHandler {
             case REVERTING -> ReplicaMove.Phase.REVERTING;
             case REMOVING -> ReplicaMove.Phase.REMOVING;
             case WIPING -> ReplicaMove.Phase.WIPING;
+            case RECOVERING, RECREATING, SHRINKING -> ReplicaMove.Phase.RECOVERING;
         };
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster;
 
+import io.raftlog.broker.storage.Generation;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.RaftMember;
@@ -14,7 +15,11 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 public record KnownNodes(
-        String clusterId, UUID metadataGroupId, List<RaftMember> founders, Supplier<MetadataImage> images)
+        String clusterId,
+        UUID metadataGroupId,
+        List<RaftMember> founders,
+        Supplier<MetadataImage> images,
+        Generation fence)
         implements ClusterNodes {
     @Override
     public boolean contains(int nodeId) {
@@ -27,5 +32,20 @@ public record KnownNodes(
     @Override
     public Optional<UUID> metadataGroup() {
         return Optional.of(metadataGroupId);
+    }
+
+    @Override
+    public long generation() {
+        return fence.current();
+    }
+
+    @Override
+    public void reached(int nodeId, long generation) {
+        fence.reached(nodeId, generation);
+    }
+
+    @Override
+    public Optional<String> refusal(int nodeId, long generation) {
+        return fence.refusal(generation);
     }
 }

@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * founded            exists if this node was a founding member of the metadata group
  * joined             exists if this node was added to the metadata group later, or again
  * new-replicas       the replicas of new partitions that were opened, see {@link NewReplicas}
+ * generation         exists after a recovery from a lost majority, see {@link Generation}
+ * fenced             exists if the cluster was recovered without this node
  * raft/              the Raft logs
  * metadata/          the latest snapshot of the metadata
  * partitions/UUID/   the log of a partition and its checkpoint; with a suffix: a copy that will replace it
@@ -149,6 +151,11 @@ public final class DataDirectory implements AutoCloseable {
     public boolean hasMetadata() {
         String[] files = metadata().toFile().list();
         return files != null && files.length > 0;
+    }
+
+    /** Whether this node has ever opened the metadata group, which it does before any other. */
+    public boolean hasData() {
+        return hasFounded() || hasJoined() || hasMetadata();
     }
 
     /** Deletes the contents of the {@code metadata} directory. The metadata group must be closed. */

@@ -146,6 +146,11 @@ public record Transaction(
         return decided(Phase.PREPARE_ABORT, nextEpoch(), NO_EPOCH, nowMs);
     }
 
+    /** Sets the epoch that no producer has. An open transaction is aborted, and a decided one keeps its outcome. */
+    Transaction exhausted(long nowMs) {
+        return decided(phase == Phase.ONGOING ? Phase.PREPARE_ABORT : phase, Short.MAX_VALUE, NO_EPOCH, nowMs);
+    }
+
     private short nextEpoch() {
         return (short) Math.min(epoch + 1, Short.MAX_VALUE);
     }

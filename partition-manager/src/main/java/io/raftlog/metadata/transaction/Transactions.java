@@ -17,6 +17,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -143,6 +144,23 @@ public final class Transactions {
                 put(transaction.without(partition -> partition.topicId().equals(topicId), false));
             }
         }
+    }
+
+    /** Aborts the open transactions that include one of these partitions, and fences their producers. */
+    public void abortIn(Set<PartitionId> partitions, long nowMs) {
+        for (Transaction transaction : unfinished()) {
+            if (transaction.phase() == Phase.ONGOING && !Collections.disjoint(transaction.partitions(), partitions)) {
+                put(transaction.abortedAndFenced(nowMs));
+            }
+        }
+    }
+
+    /**
+     * Aborts all open transactions and exhausts the epochs of all ids. So every producer is fenced, whatever its epoch,
+     * and its successor gets a new producer id.
+     */
+    public void fenceAll(long nowMs) {
+        all().forEach(transaction -> put(transaction.exhausted(nowMs)));
     }
 
     private TransactionReply begin(String id, BeginTransactions begin) {

@@ -183,6 +183,10 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 new TopicHandler(new NodeConfig.TopicDefaults(6, 3), metadata, describer, clock),
                 new CompactionHandler(metadata, id -> Optional.empty(), () -> {}, clock),
                 new MembershipHandler(metadata, new NodeLevels(node -> 1)),
+                new RecoveryHandler(
+                        "test",
+                        (lost, apply) ->
+                                RequestException.invalid("nothing is lost").toFuture()),
                 status,
                 new QuorumHandler(Optional::empty, Optional::empty, PeerPorts.DISCONNECTED),
                 new GroupHandler(NODE, groups, transactions, metadata, leaderQueries, GROUP_SETTINGS, () -> 0),

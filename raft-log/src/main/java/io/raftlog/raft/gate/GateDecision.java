@@ -233,7 +233,7 @@ final class GateDecision {
         }
     }
 
-    private static Path closedFile(SegmentScan segment) {
+    static Path closedFile(SegmentScan segment) {
         SegmentName closed =
                 SegmentName.closed(segment.name().first(), segment.last().index());
         return segment.file().resolveSibling(closed.fileName());

@@ -19,7 +19,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * <p>Confined to one thread.
  */
 final class SegmentParser {
-    private static final byte[] HEADER = "RaftLog1".getBytes(US_ASCII);
+    static final byte[] HEADER = "RaftLog1".getBytes(US_ASCII);
     private static final int CRC_BYTES = 4;
 
     private final SegmentName name;

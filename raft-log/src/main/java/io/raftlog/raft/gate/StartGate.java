@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -206,6 +207,20 @@ public final class StartGate implements AutoCloseable {
                     inspection.scan().last());
         }
         LOG.debug("Raft group {} opens with {}; {}", groupId, inspection.scan().last(), inspection.mark());
+    }
+
+    /**
+     * Appends entries to the Raft log of a group that was admitted and is not open; see {@link ForcedEntries}.
+     *
+     * @param checkpoint the last entry of the state machine's checkpoint
+     */
+    public void append(UUID groupId, EntryPosition checkpoint, long term, List<LogEntryProto> entries)
+            throws IOException {
+        RaftLogScan scan = RaftLogScanner.scan(log(groupId), checkpoint, EntryCheck.NOTHING);
+        for (RepairStep step : ForcedEntries.plan(disk, scan, checkpoint, term, entries)) {
+            step.apply(disk);
+        }
+        VoteBackup.open(disk, log(groupId));
     }
 
     /** Moves a group's Raft log to quarantine, durably, so that it is not opened. */

@@ -2,18 +2,22 @@ package io.raftlog.raft.host;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.gate.DurableMark;
 import io.raftlog.raft.gate.StartGate;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,6 +123,21 @@ final class GatedGroups implements AutoCloseable {
         if (admitted != null) {
             admitted.machine().closed();
             admitted.mark().close();
+        }
+    }
+
+    /** Appends entries to the Raft log of a group that was admitted and not taken, and closes its state machine. */
+    synchronized void append(UUID groupId, long term, List<LogEntryProto> entries) throws IOException {
+        EntryPosition checkpoint = restoredOf(
+                        Objects.requireNonNull(waiting.get(groupId)).machine())
+                .last();
+        abandon(groupId);
+        gate.append(groupId, checkpoint, term, entries);
+    }
+
+    synchronized void quarantine(UUID groupId, String reason) throws IOException {
+        if (!gate.quarantined().containsKey(groupId)) {
+            gate.quarantine(groupId, reason);
         }
     }
 

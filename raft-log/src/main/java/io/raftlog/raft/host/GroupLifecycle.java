@@ -17,6 +17,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -83,6 +84,34 @@ final class GroupLifecycle {
         } finally {
             opening.end(group.getGroupId());
             gate.abandon(groupId);
+        }
+    }
+
+    /**
+     * Closes a group, and appends entries of a new term to its Raft log.
+     *
+     * @throws GroupQuarantinedException if the replica's files cannot be trusted
+     */
+    synchronized void append(UUID groupId, long term, List<LogEntryProto> entries) throws IOException {
+        closeKeepingLog(groupId);
+        if (!gate.admit(groupId, ReplicaHistory.UNKNOWN)) {
+            throw new GroupQuarantinedException(
+                    groupId, String.valueOf(gate.quarantined().get(groupId)));
+        }
+        gate.append(groupId, term, entries);
+    }
+
+    synchronized void quarantine(UUID groupId, String reason) throws IOException {
+        closeKeepingLog(groupId);
+        gate.quarantine(groupId, reason);
+    }
+
+    private void closeKeepingLog(UUID groupId) throws IOException {
+        if (closes.expectsAll()) {
+            throw new IOException("this node is stopping");
+        }
+        if (isHosted(groupId)) {
+            close(groupId, /* deleteLog= */ false);
         }
     }
 

@@ -330,6 +330,10 @@ public final class RaftHost implements AutoCloseable {
         leaderlessGroups.prefer(groupId);
     }
 
+    public GroupRecovery recovery() {
+        return new GroupRecovery(server, elections, lifecycle);
+    }
+
     public RaftPeers peers() {
         return peers;
     }

@@ -89,6 +89,15 @@ final class LonePartition implements AutoCloseable {
         }
     }
 
+    /** Takes the group over, as a recovery from a lost majority does, and returns the term in which it then leads. */
+    long takeOver(long term) throws IOException {
+        RaftHost running = Objects.requireNonNull(host);
+        RaftMember self = LoopbackMembers.alone();
+        running.recovery().takeOver(ID.asUuid(), self, term, List.of());
+        running.addGroup(ID.asUuid(), List.of(self), ReplicaHistory.HELD_ENTRIES);
+        return writable().leadingEpoch();
+    }
+
     private PartitionReplica open() {
         try {
             var opened = PartitionReplica.open(ID, files(directory), SETTINGS, executor);

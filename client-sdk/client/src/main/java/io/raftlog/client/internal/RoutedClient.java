@@ -6,14 +6,20 @@ import io.raftlog.client.ProducerBuilder;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serde;
 import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.RecoveryReport;
+import io.raftlog.client.error.OutcomeUnknownException;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.client.group.CoordinatorClient;
 import io.raftlog.client.group.RoutedCoordinatorClient;
+import io.raftlog.client.internal.admin.Descriptions;
 import io.raftlog.client.internal.admin.RoutedAdmin;
 import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.ClientClock;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.protocol.v1.ClusterGrpc;
+import io.raftlog.protocol.v1.RecoverRequest;
 import java.util.ArrayList;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -67,6 +73,27 @@ public final class RoutedClient implements RaftlogClient {
                     coordinator);
         } catch (CallFailedException e) {
             throw new RefusedException(e.failure().refusal(), e);
+        }
+    }
+
+    /** See {@link RaftlogClient#recover}. */
+    public static RecoveryReport recover(ClientConfig config, Set<Integer> lostNodes, ChangeMode mode) {
+        RecoverRequest request = RecoverRequest.newBuilder()
+                .addAllLostNodes(lostNodes)
+                .setApply(mode == ChangeMode.APPLY)
+                .build();
+        try {
+            return Descriptions.recovery(ClusterRouter.callWithoutMetadata(
+                    config.bootstrapServers(),
+                    config.clientId(),
+                    config.requestTimeout(),
+                    config.clusterId(),
+                    ClusterGrpc.getRecoverMethod(),
+                    request));
+        } catch (CallFailedException e) {
+            throw e.failure().definite() || mode == ChangeMode.DRY_RUN
+                    ? new RefusedException(e.failure().refusal(), e)
+                    : new OutcomeUnknownException(e.failure().refusal(), e);
         }
     }
 

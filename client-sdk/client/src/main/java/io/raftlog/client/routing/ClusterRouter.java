@@ -120,6 +120,35 @@ public final class ClusterRouter implements AutoCloseable {
                 .orElse(bootstrap);
     }
 
+    /**
+     * Sends a non-idempotent request to the bootstrap servers in turn, and waits for the response. Unlike
+     * {@link #connect}, this works while no node is ready.
+     *
+     * @throws CallFailedException if the request is refused, or no node responds
+     */
+    public static <Q, A extends Message> A callWithoutMetadata(
+            List<NodeAddress> bootstrapServers,
+            String clientId,
+            Duration requestTimeout,
+            @Nullable String clusterId,
+            MethodDescriptor<Q, A> method,
+            Q request) {
+        try (var router =
+                new ClusterRouter(bootstrapServers, clientId, requestTimeout, clusterId, ClientClock.SYSTEM)) {
+            long deadline = router.deadline(requestTimeout);
+            return Retry.untilDeadline(
+                            method,
+                            deadline,
+                            () -> router.call(router.nextNodes().get(0), method, request, router.remaining(deadline)),
+                            Failure::allowsAnyRetry,
+                            new Backoff(RANDOM)::nextNanos,
+                            router.timer)
+                    .join();
+        } catch (CompletionException e) {
+            throw new CallFailedException(CallFailedException.failureOf(e));
+        }
+    }
+
     public String clientId() {
         return clientId;
     }

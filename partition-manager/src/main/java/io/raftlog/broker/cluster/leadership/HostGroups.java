@@ -43,6 +43,13 @@ public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isR
     }
 
     @Override
+    public void takeOver(UUID groupId, int nodeId, long term) throws IOException {
+        var self = new RaftMember(nodeId, ownAddress);
+        host.recovery().takeOver(groupId, self, term, List.of());
+        host.addGroup(groupId, List.of(self), ReplicaHistory.HELD_ENTRIES);
+    }
+
+    @Override
     public void remove(UUID groupId) throws IOException {
         host.removeGroup(groupId);
     }

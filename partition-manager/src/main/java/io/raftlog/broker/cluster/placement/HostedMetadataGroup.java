@@ -25,9 +25,11 @@ import java.util.function.Supplier;
  * The metadata group, reached through this node's Raft host.
  *
  * <p>Thread-safe.
+ *
+ * @param contacts the nodes that this node knows without metadata
  */
 public record HostedMetadataGroup(
-        RaftHost host, UUID groupId, List<RaftMember> founders, Supplier<MetadataImage> images, Duration timeout)
+        RaftHost host, UUID groupId, List<RaftMember> contacts, Supplier<MetadataImage> images, Duration timeout)
         implements MetadataGroup {
     private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(1);
 
@@ -53,14 +55,14 @@ public record HostedMetadataGroup(
                 .orTimeout(timeout.plus(TIMEOUT_MARGIN).toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** The registered nodes and the founding nodes. */
+    /** The registered nodes and the contacts. */
     public List<RaftMember> members() {
         Map<Integer, RaftMember> members = new LinkedHashMap<>();
         images.get()
                 .nodes()
                 .values()
                 .forEach(node -> members.put(node.nodeId(), new RaftMember(node.nodeId(), node.raftAddress())));
-        founders.forEach(founder -> members.putIfAbsent(founder.nodeId(), founder));
+        contacts.forEach(contact -> members.putIfAbsent(contact.nodeId(), contact));
         return List.copyOf(members.values());
     }
 

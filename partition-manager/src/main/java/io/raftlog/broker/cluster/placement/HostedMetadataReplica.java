@@ -26,10 +26,7 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
 
     @Override
     public boolean wasOpened() {
-        return directory.hasFounded()
-                || directory.hasJoined()
-                || directory.hasMetadata()
-                || host.quarantined().containsKey(groupId);
+        return directory.hasData() || host.quarantined().containsKey(groupId);
     }
 
     @Override

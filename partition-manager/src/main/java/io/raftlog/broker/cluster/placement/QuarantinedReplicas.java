@@ -71,7 +71,8 @@ public final class QuarantinedReplicas {
         return new StatusNotice(
                 ErrorCode.REPLICA_QUARANTINED,
                 rebuild.map(step -> what + "; " + progress(step)).orElse(what),
-                rebuild.isPresent() ? "no action is needed; see the progress: raftlog partition list" : hint(),
+                (rebuild.isPresent() ? "no action is needed; see the progress: raftlog partition list" : hint())
+                        + ". If a majority of its replicas is lost for good: raftlog cluster recover",
                 Severity.PROBLEM);
     }
 
@@ -81,6 +82,7 @@ public final class QuarantinedReplicas {
                 "it is being rebuilt: it is removed from its group as soon as the other replicas form a quorum";
             case WIPING, QUEUED -> "it is being rebuilt: its data is deleted, and the copy is queued";
             case ADDING, REVERTING -> "it is being rebuilt: the partition's leader copies its data to it";
+            case RECOVERING, RECREATING, SHRINKING -> throw new AssertionError(rebuild);
         };
     }
 

@@ -71,17 +71,18 @@ public final class ReplicaMover {
             return;
         }
         switch (step.phase()) {
-            case ADDING -> towards(with(assigned, step), step, status.get(), members.get(), image);
+            case ADDING -> towards(step.appliedTo(assigned), step, status.get(), members.get(), image);
             case REMOVING -> towards(without(assigned, step), step, status.get(), members.get(), image);
             case REVERTING -> {
-                if (members.get().settled() && members.get().voters().equals(Set.copyOf(with(assigned, step)))) {
+                if (members.get().settled() && members.get().voters().equals(Set.copyOf(step.appliedTo(assigned)))) {
                     // The move completed before it was cancelled.
                     reports.accept(Commands.stepDone(step.in(Reassignment.Phase.ADDING)));
                 } else {
                     towards(assigned, step, status.get(), members.get(), image);
                 }
             }
-            case QUEUED, WIPING -> {
+            case SHRINKING -> towards(assigned, step, status.get(), members.get(), image);
+            case QUEUED, WIPING, RECOVERING, RECREATING -> {
                 return;
             }
         }
@@ -142,7 +143,7 @@ public final class ReplicaMover {
         } else if (members.voters().stream().noneMatch(wanted::contains)) {
             // The only replica is being moved. For a short time, both the old and the new node are voters.
             List<Integer> both = new ArrayList<>(members.voters());
-            both.add(step.incoming());
+            both.add(wanted.get(0));
             change(group, both, members.voters(), step, image);
         }
     }
@@ -173,14 +174,15 @@ public final class ReplicaMover {
                 .filter(follower -> follower.lastContactMs() <= contactTimeout.toMillis())
                 .filter(follower -> voters.contains(follower.nodeId()))
                 .count();
-        boolean incomingCounts = step.phase() == Reassignment.Phase.ADDING && voters.contains(step.incoming());
+        // A move that was in progress may have replaced one of the nodes that a recovery keeps.
+        boolean incomingCounts = step.phase() == Reassignment.Phase.SHRINKING
+                ? status.followers().stream()
+                                        .filter(it -> voters.contains(it.nodeId()))
+                                        .count()
+                                + 1
+                        < voters.size()
+                : step.phase() == Reassignment.Phase.ADDING && voters.contains(step.incoming());
         return 2 * (alive + 1 + (incomingCounts ? 1 : 0)) > voters.size();
-    }
-
-    private static List<Integer> with(List<Integer> assigned, Reassignment step) {
-        return assigned.stream()
-                .map(id -> id == step.outgoing() ? (Integer) step.incoming() : id)
-                .toList();
     }
 
     private static List<Integer> without(List<Integer> assigned, Reassignment step) {

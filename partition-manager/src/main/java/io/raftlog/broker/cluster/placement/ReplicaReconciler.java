@@ -101,7 +101,11 @@ public final class ReplicaReconciler {
         for (PartitionId id : assigned) {
             Optional<Reassignment> incoming = incoming(id, image);
             Reassignment.Phase phase = incoming.map(Reassignment::phase).orElse(Reassignment.Phase.ADDING);
-            if (phase == Reassignment.Phase.WIPING) {
+            Optional<Reassignment> takeover =
+                    image.membership().reassignment(id).filter(Reassignment::isTakeover);
+            if (takeover.isPresent()) {
+                takeOver(takeover.get(), quarantined.contains(id), image.nameOf(id));
+            } else if (phase == Reassignment.Phase.WIPING) {
                 if (delete(id, image.nameOf(id) + ", to be rebuilt")) {
                     reports.accept(Commands.stepDone(incoming.orElseThrow()));
                 }
@@ -195,7 +199,11 @@ public final class ReplicaReconciler {
             if (image.deletedTopics().contains(id.topicId())
                     || image.membership().hasLeft(id, nodeId)) {
                 found.add(id);
-            } else if (unknownGroups.add(id)) {
+            } else if (image.membership()
+                            .reassignment(id)
+                            .filter(Reassignment::isRecovery)
+                            .isEmpty()
+                    && unknownGroups.add(id)) {
                 LOG.warn("group {} is not in the metadata; keeping it", id.asUuid());
             }
         }
@@ -237,6 +245,22 @@ public final class ReplicaReconciler {
             failed(id, "cannot open replica of " + name, e);
         }
         return false;
+    }
+
+    /** Continues a partition that has lost its majority, with this node's replica as the only voter. */
+    private void takeOver(Reassignment step, boolean quarantined, String name) {
+        PartitionId id = step.partition();
+        if (quarantined && step.phase() == Reassignment.Phase.RECREATING && !delete(id, name + ", to be recreated")) {
+            return;
+        }
+        try {
+            groups.takeOver(id.asUuid(), nodeId, step.term());
+            replicas.serve(id);
+            succeeded(id, name);
+            reports.accept(Commands.stepDone(step));
+        } catch (IOException | RuntimeException e) {
+            failed(id, "cannot take over " + name, e);
+        }
     }
 
     private void requestRebuild(PartitionId quarantined, MetadataImage image) {

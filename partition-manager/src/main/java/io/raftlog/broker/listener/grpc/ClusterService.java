@@ -75,6 +75,12 @@ final class ClusterService {
                 ClusterGrpc.getRaiseLevelMethod(),
                 request -> List.of(ALTER.cluster()),
                 (caller, request) -> handlers.membership().raiseLevel());
+        endpoints.unary(
+                ClusterGrpc.getRecoverMethod(),
+                /* requiresReadyNode= */ false,
+                request -> List.of(ALTER.cluster()),
+                (caller, request) -> handlers.recovery().handle(request),
+                GrpcEndpoints.errorField(ClusterGrpc.getRecoverMethod()));
     }
 
     private static List<Permission> permissions(GetMetadataRequest request) {

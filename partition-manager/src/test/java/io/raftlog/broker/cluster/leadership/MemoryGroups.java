@@ -65,6 +65,12 @@ public final class MemoryGroups implements RaftGroups {
     }
 
     @Override
+    public void takeOver(UUID groupId, int nodeId, long term) throws IOException {
+        add(groupId, List.of(), ReplicaHistory.UNKNOWN);
+        memberships.put(groupId, new RaftGroupMembership(Set.of(nodeId), true, List.of()));
+    }
+
+    @Override
     public void remove(UUID groupId) {
         members.remove(groupId);
         joined.remove(groupId);

@@ -54,6 +54,7 @@ class GrpcEndpointsTest {
             CancelMove: ALTER Cluster
             ChangeNode: ALTER Cluster
             RaiseLevel: ALTER Cluster
+            Recover: ALTER Cluster; at any time
             GroupHeartbeat: READ Group(group_id), DESCRIBE Topic(topics)
             AwaitAssignmentChange: READ Group(group_id)
             CommitOffsets: READ Group(group_id), READ TopicId, WRITE TransactionalId(transactional_id)

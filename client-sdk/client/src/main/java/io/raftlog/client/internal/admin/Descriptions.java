@@ -3,6 +3,7 @@ package io.raftlog.client.internal.admin;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.QuarantinedReplica;
+import io.raftlog.client.admin.RecoveryReport;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicDescription;
@@ -18,6 +19,7 @@ import io.raftlog.protocol.Severity;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.ListedTransaction;
 import io.raftlog.protocol.v1.Notice;
+import io.raftlog.protocol.v1.RecoverResponse;
 import io.raftlog.protocol.v1.TopicInfo;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,7 +30,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Translates routing and protocol values to those of the admin API. Contains no other logic. */
-final class Descriptions {
+public final class Descriptions {
     private Descriptions() {}
 
     /** Decodes an optional node id. The protocol uses 0 for none. */
@@ -168,5 +170,23 @@ final class Descriptions {
                         .flatMap(topic -> topic.getPartitionsList().stream()
                                 .map(partition -> new TopicPartition(topic.getName(), partition)))
                         .toList());
+    }
+
+    public static RecoveryReport recovery(RecoverResponse response) {
+        return new RecoveryReport(
+                response.getClusterId(),
+                response.getSurvivorsList(),
+                response.getLostNodesList(),
+                nodeId(response.getMetadataNodeId()),
+                response.getPartitionsList().stream()
+                        .map(partition -> new RecoveryReport.Partition(
+                                new TopicPartition(partition.getTopic(), partition.getPartition()),
+                                partition.getNodeId(),
+                                partition.getEndOffset(),
+                                partition.getEmpty(),
+                                partition.getQuarantinedList()))
+                        .toList(),
+                response.getPartitionCount(),
+                response.getUnknownReplicasList());
     }
 }

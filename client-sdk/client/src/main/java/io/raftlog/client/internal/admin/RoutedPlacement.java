@@ -138,6 +138,7 @@ final class RoutedPlacement implements Placement {
                     case REVERTING -> ReplicaMove.Phase.REVERTING;
                     case REMOVING -> ReplicaMove.Phase.REMOVING;
                     case WIPING -> ReplicaMove.Phase.WIPING;
+                    case RECOVERING -> ReplicaMove.Phase.RECOVERING;
                     case PHASE_UNKNOWN, UNRECOGNIZED -> ReplicaMove.Phase.REORDERED;
                 });
     }

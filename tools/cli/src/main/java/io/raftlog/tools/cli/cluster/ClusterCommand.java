@@ -13,12 +13,13 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "cluster",
-        description = "Show the state of the cluster, rebalance it, and complete an upgrade.",
+        description = "Show the state of the cluster, rebalance it, complete an upgrade, or recover it.",
         subcommands = {
             ClusterCommand.Info.class,
             ClusterCommand.Health.class,
             ClusterCommand.Rebalance.class,
-            ClusterUpgrade.class
+            ClusterUpgrade.class,
+            ClusterRecover.class
         })
 public final class ClusterCommand {
     @Command(name = "info", description = "Show the cluster's nodes and their status.")

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * The result of {@code cluster health}.
  *
  * @param leaderless partitions without a leader that accepts records, as {@code topic/0}
- * @param underReplicated partitions with a replica that is quarantined or whose node is not ready
+ * @param underReplicated partitions with a replica that is lost or quarantined, or whose node is not ready
  * @param reasons why the cluster is not healthy; empty if it is
  * @param warnings findings that may be intended, and do not make the cluster unhealthy
  * @param notes resolved problems that operators should know about
@@ -53,7 +53,9 @@ public record HealthView(
                 if (!writable.contains(name)) {
                     leaderless.add(name.toString());
                 }
-                if (!ready.containsAll(partition.replicas()) || quarantined.contains(name)) {
+                if (partition.replicas().size() < topic.replicationFactor()
+                        || !ready.containsAll(partition.replicas())
+                        || quarantined.contains(name)) {
                     underReplicated.add(name.toString());
                 }
             }
@@ -143,7 +145,7 @@ public record HealthView(
                 .toList();
     }
 
-    private static Set<TopicPartition> writable(ClusterDescription cluster) {
+    static Set<TopicPartition> writable(ClusterDescription cluster) {
         return cluster.nodes().stream()
                 .flatMap(node -> node.status().stream())
                 .flatMap(status -> status.replicas().stream())
@@ -160,7 +162,7 @@ public record HealthView(
                 .collect(Collectors.toSet());
     }
 
-    private static Set<Integer> ready(ClusterDescription cluster) {
+    static Set<Integer> ready(ClusterDescription cluster) {
         return cluster.nodes().stream()
                 .filter(node -> node.status().map(NodeStatus::ready).orElse(false))
                 .map(ClusterDescription.Node::nodeId)

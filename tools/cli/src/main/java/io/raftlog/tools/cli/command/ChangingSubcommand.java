@@ -6,11 +6,15 @@ import io.raftlog.tools.cli.output.Output;
 public abstract class ChangingSubcommand extends Subcommand {
     @Override
     protected final Output output() {
-        return super.output().about(client().clusterId());
+        return super.output().about(clusterId());
     }
 
     @Override
     protected final void confirm(String question, String expected) {
-        super.confirm(question + " Cluster: " + client().clusterId() + ".", expected);
+        super.confirm(question + " Cluster: " + clusterId() + ".", expected);
+    }
+
+    protected String clusterId() {
+        return client().clusterId();
     }
 }

@@ -22,6 +22,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -84,8 +86,21 @@ public final class ServerCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            long startNanos = System.nanoTime();
             configureLogging();
+            var running = new AtomicReference<@Nullable Node>();
+            Runtime.getRuntime()
+                    .addShutdownHook(
+                            new Thread(() -> Optional.ofNullable(running.get()).ifPresent(Node::close), "shutdown"));
+            Node node;
+            do {
+                node = runNode(running::set);
+            } while (node.needsRestart());
+            return ExitCode.OK;
+        }
+
+        /** Starts a node, and returns it when it has stopped. */
+        private Node runNode(Consumer<Node> started) throws InterruptedException {
+            long startNanos = System.nanoTime();
             NodeConfig config;
             Node node;
             try {
@@ -94,12 +109,12 @@ public final class ServerCommand {
             } catch (NodeStartException e) {
                 throw failure(e);
             }
-            Runtime.getRuntime().addShutdownHook(new Thread(node::close, "shutdown"));
+            started.accept(node);
             node.serveClusterHealth(new ClusterCheck(node.address(), config.clusterId())::check);
             node.ready().thenRun(() -> announce(config, node, Duration.ofNanos(System.nanoTime() - startNanos)));
             try {
                 node.stopped().get();
-                return ExitCode.OK;
+                return node;
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof NodeStartException refused) {
                     throw failure(refused);

@@ -1,0 +1,72 @@
+package io.raftlog.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.raftlog.tier.LongRunning;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the commands of the section "A majority is lost" in {@code docs/operations.md} on simulated machines. */
+@LongRunning("three nodes on network hosts, of which two are lost")
+class LostMajorityProcedureTest {
+
+    private static final Pattern SETUP = Pattern.compile("(?ms)^```sh\n# on [^\n]*\n(.*?)^```$");
+
+    /** Matches a block in a numbered list. Group 1 is its machine, and group 2 its commands. */
+    private static final Pattern STEP = Pattern.compile("(?m)^ {7}# on (rl\\d)\n((?: {7}.+\n)+)");
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void theDocumentedCommandsLeadBackToThreeReplicas() throws Exception {
+        assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
+        String page = Repository.read("docs/operations.md");
+        List<String> setup =
+                SETUP.matcher(page).results().map(block -> block.group(1)).toList();
+        String installAndStart = setup.get(0) + setup.get(1);
+        List<MatchResult> steps = STEP.matcher(page).results().toList();
+        assertThat(steps).hasSize(4);
+
+        try (NetworkHosts hosts = NetworkHosts.on(folder, 3)) {
+            List.of("rl1", "rl2", "rl3").forEach(machine -> hosts.run(machine, installAndStart));
+            hosts.run("rl1", setup.get(2) + """
+                    raftlog topic create single --partitions 3 --replicas 1
+                    seq 30 | sed 's/.*/& &/' | raftlog produce single -f '%k %v\\n'
+                    raftlog consume single --group billing --from start -n 30
+                    """);
+            hosts.run("rl3", "systemctl stop raftlog");
+            hosts.replace("rl2");
+            // The survivor is killed, so most of its metadata is only in its Raft log.
+            hosts.run("rl1", "kill -9 $(cat /var/raftlog.pid); systemctl restart raftlog");
+
+            assertThat(run(hosts, steps.get(0)))
+                    .containsPattern("orders/0 +1 ")
+                    .containsPattern("single/\\d .* no replica is left")
+                    .contains("raftlog cluster recover --lost 2,3 --apply");
+            assertThat(run(hosts, steps.get(1))).containsPattern("group billing had .* it continues at 0");
+            hosts.run("rl1", "echo again | raftlog produce orders");
+
+            hosts.run("rl2", installAndStart);
+            assertThat(hosts.run("rl3", """
+                            systemctl start raftlog
+                            until [ -s /var/raftlog.status ]; do sleep 0.1; done
+                            echo "status $(cat /var/raftlog.status)"; cat /var/journal
+                            """)).contains("status 78", "RL-4041");
+            run(hosts, steps.get(2));
+            run(hosts, steps.get(3));
+
+            hosts.replace("rl1");
+            assertThat(hosts.run("rl2", "raftlog consume orders -e").lines()).contains("hello", "again");
+        }
+    }
+
+    private static String run(NetworkHosts hosts, MatchResult step) {
+        return hosts.run(step.group(1), step.group(2));
+    }
+}

@@ -1,0 +1,63 @@
+package io.raftlog.broker;
+
+import io.raftlog.broker.cluster.recovery.LostMajorityCheck;
+import io.raftlog.broker.cluster.recovery.RecoveryCoordinator;
+import io.raftlog.broker.cluster.recovery.Survivor;
+import io.raftlog.broker.runtime.PeriodicTask;
+import io.raftlog.broker.storage.Generation;
+import io.raftlog.broker.transaction.OrphanedTransactions;
+import io.raftlog.raft.RaftMember;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The components with which a node detects a lost majority, and recovers from it.
+ *
+ * <p>Thread-safe.
+ *
+ * @param ended completes when the node must restart, and fails when it is fenced
+ */
+record Recovery(
+        RecoveryCoordinator coordinator, LostMajorityCheck check, PeriodicTask orphans, CompletableFuture<?> ended) {
+
+    static Recovery start(NodeContext node, Storage storage, Consensus consensus) {
+        int nodeId = node.config().nodeId();
+        Generation generation = storage.generation();
+        var check = new LostMajorityCheck(nodeId, consensus.metadata(), generation);
+        node.notices().addFirst(check::notices);
+        node.resources().add(check.serve());
+        var checks = new PeriodicTask("lost-majority", check::run);
+        node.resources().add(checks::interrupt);
+        checks.wake();
+
+        Survivor survivor = node.resources()
+                .add(new Survivor(
+                        new RaftMember(nodeId, node.config().addresses().raftAdvertised()),
+                        consensus.metadata(),
+                        storage.directory(),
+                        storage.replicas(),
+                        generation));
+        node.resources().add(new PeriodicTask("recovery-orders", survivor::run)).wake();
+
+        var transactions = new OrphanedTransactions(node.images(), storage.replicas(), node.clock());
+        PeriodicTask orphans = node.resources().add(new PeriodicTask("orphaned-transactions", () -> {
+            if (generation.current() != 0) {
+                transactions.end();
+            }
+            return OrphanedTransactions.INTERVAL;
+        }));
+        return new Recovery(
+                new RecoveryCoordinator(nodeId, consensus.metadata(), survivor, generation, node.clock()),
+                check,
+                orphans,
+                CompletableFuture.anyOf(survivor.restart(), generation.fenced()));
+    }
+
+    /**
+     * Must be called when the node is registered, before it serves clients. Blocks for up to two seconds. Nodes that
+     * were lost can register with each other, so this is the last chance to find the recovered cluster.
+     */
+    void registered() {
+        check.callAll();
+        orphans.wake();
+    }
+}

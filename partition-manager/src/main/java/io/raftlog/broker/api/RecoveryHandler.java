@@ -1,0 +1,55 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RecoveryPlan;
+import io.raftlog.protocol.v1.RecoverRequest;
+import io.raftlog.protocol.v1.RecoverResponse;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Plans and begins a recovery from a lost majority. It needs neither a ready node nor a quorum of the metadata.
+ *
+ * <p>Thread-safe.
+ */
+public record RecoveryHandler(String clusterId, Coordinator coordinator) {
+
+    /** See {@link io.raftlog.broker.cluster.recovery.RecoveryCoordinator#recover}. */
+    @FunctionalInterface
+    public interface Coordinator {
+        CompletableFuture<RecoveryPlan> recover(Set<Integer> lost, boolean apply);
+    }
+
+    public CompletableFuture<RecoverResponse> handle(RecoverRequest request) {
+        return coordinator
+                .recover(Set.copyOf(request.getLostNodesList()), request.getApply())
+                .thenApply(this::describe);
+    }
+
+    private RecoverResponse describe(RecoveryPlan plan) {
+        MetadataImage image = plan.image();
+        RecoverResponse.Builder response = RecoverResponse.newBuilder()
+                .setClusterId(clusterId)
+                .addAllSurvivors(plan.survivors())
+                .addAllLostNodes(plan.lost())
+                .setMetadataNodeId(plan.metadataWinner())
+                .setPartitionCount(image.topics().values().stream()
+                        .mapToInt(topic -> topic.partitions().size())
+                        .sum());
+        for (RecoveryPlan.Takeover takeover : plan.takeovers()) {
+            response.addPartitionsBuilder()
+                    .setTopic(image.topic(takeover.partition().topicId())
+                            .orElseThrow()
+                            .name())
+                    .setPartition(takeover.partition().partition())
+                    .setNodeId(takeover.winner())
+                    .setEndOffset(takeover.endOffset())
+                    .setEmpty(takeover.empty())
+                    .addAllQuarantined(takeover.quarantined());
+        }
+        plan.unknownPartitions()
+                .forEach(partition ->
+                        response.addUnknownReplicas(partition.asUuid().toString()));
+        return response.build();
+    }
+}

@@ -1,0 +1,233 @@
+package io.raftlog.broker.cluster.recovery;
+
+import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.broker.storage.Generation;
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.common.Futures;
+import io.raftlog.metadata.MetadataReplay;
+import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.RecoveryPlan;
+import io.raftlog.metadata.v1.NodeAt;
+import io.raftlog.metadata.v1.NodeSurvey;
+import io.raftlog.metadata.v1.RecoveryOrder;
+import io.raftlog.metadata.v1.SurveyRequest;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RaftMember;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs {@code raftlog cluster recover} on the node that received it: surveys all nodes, plans, and sends the orders. It
+ * keeps no state, so after a failure the command can be repeated on any node.
+ *
+ * <p>Thread-safe. One request runs at a time, on a thread of its own.
+ */
+public final class RecoveryCoordinator {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RecoveryCoordinator.class);
+
+    /** Longer than {@link LostMajorityCheck#TIMEOUT}, for which a surveyed node may wait. */
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(6);
+
+    /** How often a plan is made again, because the metadata has changed or a survivor was reconnecting. */
+    private static final int MAX_PROPOSALS = 20;
+
+    private static final long PROPOSAL_BACKOFF_MS = 100;
+
+    private final int nodeId;
+    private final HostedMetadataGroup metadata;
+    private final Survivor self;
+    private final Generation generation;
+    private final InstantSource clock;
+    private final PeerPort port;
+    private final AtomicBoolean running = new AtomicBoolean();
+
+    public RecoveryCoordinator(
+            int nodeId, HostedMetadataGroup metadata, Survivor self, Generation generation, InstantSource clock) {
+        this.nodeId = nodeId;
+        this.metadata = metadata;
+        this.self = self;
+        this.generation = generation;
+        this.clock = clock;
+        this.port = metadata.host().peers().port();
+    }
+
+    /**
+     * Plans a recovery, and begins it if {@code apply} is set. Once it has begun, the nodes complete it themselves.
+     *
+     * @param lost the nodes that the operator declares lost
+     */
+    public CompletableFuture<RecoveryPlan> recover(Set<Integer> lost, boolean apply) {
+        if (!running.compareAndSet(false, true)) {
+            return new RequestException(ErrorCode.BUSY, "node " + nodeId + " is planning another recovery", "")
+                    .toFuture();
+        }
+        return CompletableFuture.supplyAsync(
+                        () -> run(lost, apply), task -> DaemonThreads.start("raftlog-recovery", task))
+                .whenComplete((plan, failure) -> running.set(false));
+    }
+
+    private RecoveryPlan run(Set<Integer> lost, boolean apply) {
+        Map<Integer, RaftMember> nodes = new TreeMap<>();
+        RecoveryPlan plan = plan(surveyAll(nodes));
+        RequestException.throwIfPresent(plan.refusal(lost, apply));
+        if (!apply) {
+            return plan;
+        }
+        List<RaftMember> survivors = nodes.values().stream()
+                .filter(node -> plan.survivors().contains(node.nodeId()))
+                .toList();
+        int winner = plan.metadataWinner();
+        if (winner == 0 && !plan.survivors().contains(nodeId)) {
+            throw new RequestException(
+                    ErrorCode.NOT_READY,
+                    "node " + nodeId + " has not joined the cluster yet",
+                    "name one of nodes " + plan.survivors() + " with -b");
+        }
+        LOG.warn("recovering from a lost majority with nodes {}, without nodes {}", plan.survivors(), plan.lost());
+        RecoveryOrder order = RecoveryOrder.newBuilder()
+                .setGeneration(plan.generation())
+                .setMetadataWinner(winner)
+                .addAllSurvivors(addresses(survivors))
+                .build();
+        // A survivor that saw the new generation before it had its order would be fenced.
+        plan.survivors().stream().filter(id -> id != winner).forEach(id -> send(id, order, ErrorCode.NOT_READY));
+        if (winner == 0) {
+            return recoverPartitions(plan, survivors);
+        }
+        send(
+                winner,
+                order.toBuilder().setCommand(plan.command(clock.millis())).build(),
+                ErrorCode.METADATA_UNAVAILABLE);
+        return plan;
+    }
+
+    /** Surveys every node that this node or a surveyed one knows, and adds them to {@code nodes}. */
+    private Map<Integer, NodeSurvey> surveyAll(Map<Integer, RaftMember> nodes) {
+        Map<Integer, NodeSurvey> surveys = new TreeMap<>();
+        List<RaftMember> found = metadata.members();
+        do {
+            found.forEach(node -> nodes.put(node.nodeId(), node));
+            surveys.putAll(survey(found, List.of()));
+            found = surveys.values().stream()
+                    .flatMap(survey -> MetadataReplay.imageOf(survey).nodes().values().stream())
+                    .filter(node -> !nodes.containsKey(node.nodeId()))
+                    .map(node -> new RaftMember(node.nodeId(), node.raftAddress()))
+                    .distinct()
+                    .toList();
+        } while (!found.isEmpty());
+        List<RaftMember> silent = nodes.values().stream()
+                .filter(node -> !surveys.containsKey(node.nodeId()))
+                .toList();
+        return silent.isEmpty()
+                ? surveys
+                : resurvey(
+                        nodes.values().stream()
+                                .filter(node -> !silent.contains(node))
+                                .toList(),
+                        silent);
+    }
+
+    /** Surveys nodes that have responded before. Throws if one of them does not respond now. */
+    private Map<Integer, NodeSurvey> resurvey(List<RaftMember> nodes, List<RaftMember> silent) {
+        Map<Integer, NodeSurvey> surveys = survey(nodes, silent);
+        for (RaftMember node : nodes) {
+            if (!surveys.containsKey(node.nodeId())) {
+                throw unavailable(ErrorCode.NOT_READY, node.nodeId(), "it has stopped responding");
+            }
+        }
+        return surveys;
+    }
+
+    /** Surveys these nodes and this one. */
+    private Map<Integer, NodeSurvey> survey(Collection<RaftMember> nodes, List<RaftMember> silent) {
+        SurveyRequest request =
+                SurveyRequest.newBuilder().addAllSilent(addresses(silent)).build();
+        List<RaftMember> others =
+                nodes.stream().filter(node -> node.nodeId() != nodeId).toList();
+        Map<Integer, NodeSurvey> surveys = PeerResponses.of(port, others, Survivor.SURVEY, request, CALL_TIMEOUT);
+        try {
+            surveys.put(nodeId, self.survey(request));
+        } catch (IOException e) {
+            throw unavailable(ErrorCode.NOT_READY, nodeId, e.toString());
+        }
+        return surveys;
+    }
+
+    private RecoveryPlan plan(Map<Integer, NodeSurvey> surveys) {
+        if (generation.unfinished().isPresent() || self.restart().isDone()) {
+            throw unavailable(ErrorCode.NOT_READY, nodeId, "it is restarting for a recovery that has begun");
+        }
+        return RecoveryPlan.of(surveys)
+                .orElseThrow(() -> new RequestException(
+                        ErrorCode.RECOVERY_REFUSED,
+                        "none of the nodes that respond, " + surveys.keySet() + ", has the metadata of the cluster",
+                        "start a node that has its data directory; if none is left, restore a backup into a new"
+                                + " cluster"));
+    }
+
+    /** @param code says whether the recovery may have begun if the order fails */
+    private void send(int to, RecoveryOrder order, ErrorCode code) {
+        try {
+            if (to == nodeId) {
+                self.accept(order);
+            } else {
+                port.call(to, Survivor.ORDER, order, CALL_TIMEOUT).join();
+            }
+        } catch (IOException | CompletionException e) {
+            throw unavailable(code, to, Futures.cause(e).toString());
+        }
+    }
+
+    /**
+     * Recovers partitions through the metadata group, which has a quorum. A successful survey proves that every
+     * survivor has entered the new generation, so no lost node can reach a partition that is taken over.
+     */
+    private RecoveryPlan recoverPartitions(RecoveryPlan shown, List<RaftMember> survivors) {
+        try {
+            generation.begin();
+            for (int attempt = 0; attempt < MAX_PROPOSALS; attempt++) {
+                Map<Integer, NodeSurvey> surveys = survey(survivors, List.of());
+                RecoveryPlan plan = plan(surveys);
+                if (plan.survivors().equals(shown.survivors())
+                        && plan.lost().equals(shown.lost())
+                        && plan.metadataWinner() == 0
+                        && metadata.propose(plan.command(clock.millis())).join() instanceof MetadataReply.Done) {
+                    return plan;
+                }
+                Thread.sleep(PROPOSAL_BACKOFF_MS);
+            }
+            throw unavailable(ErrorCode.METADATA_UNAVAILABLE, nodeId, "the cluster keeps changing");
+        } catch (IOException | CompletionException | InterruptedException e) {
+            throw unavailable(
+                    ErrorCode.METADATA_UNAVAILABLE, nodeId, Futures.cause(e).toString());
+        }
+    }
+
+    private static List<NodeAt> addresses(List<RaftMember> nodes) {
+        return nodes.stream()
+                .map(node -> NodeAt.newBuilder()
+                        .setNodeId(node.nodeId())
+                        .setRaftAddress(node.address().toString())
+                        .build())
+                .toList();
+    }
+
+    private static RequestException unavailable(ErrorCode code, int node, String why) {
+        return new RequestException(
+                code, "the recovery cannot continue on node " + node + ": " + why, "run the command again");
+    }
+}

@@ -1,0 +1,221 @@
+package io.raftlog.broker.cluster.recovery;
+
+import com.google.protobuf.Empty;
+import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
+import io.raftlog.broker.storage.DataDirectory;
+import io.raftlog.broker.storage.Generation;
+import io.raftlog.broker.storage.OpenReplicas;
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataCodec;
+import io.raftlog.metadata.MetadataReplay;
+import io.raftlog.metadata.MetadataSnapshotFile;
+import io.raftlog.metadata.RecoveryPlan;
+import io.raftlog.metadata.transaction.PartitionIds;
+import io.raftlog.metadata.v1.NodeSurvey;
+import io.raftlog.metadata.v1.RecoveryOrder;
+import io.raftlog.metadata.v1.ReplicaSurvey;
+import io.raftlog.metadata.v1.SurveyRequest;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.LocalPartition;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.ReplicaState;
+import io.raftlog.raft.host.GroupRecovery;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This node's part in a recovery: it reports its replicas, and executes the order of the {@link RecoveryCoordinator}.
+ * It needs no quorum, and the node need not be ready.
+ *
+ * <p>Thread-safe.
+ */
+public final class Survivor implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Survivor.class);
+
+    static final PeerPort.Method<SurveyRequest, NodeSurvey> SURVEY =
+            new PeerPort.Method<>("recovery-survey", SurveyRequest.parser(), NodeSurvey.parser());
+
+    static final PeerPort.Method<RecoveryOrder, Empty> ORDER =
+            new PeerPort.Method<>("recovery-order", RecoveryOrder.parser(), Empty.parser());
+
+    private static final int MAX_QUEUED_CALLS = 4;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Duration FAILURE_BACKOFF = Duration.ofSeconds(5);
+
+    private final RaftMember self;
+    private final HostedMetadataGroup metadata;
+    private final DataDirectory directory;
+    private final OpenReplicas replicas;
+    private final Generation generation;
+    private final GroupRecovery groups;
+    private final PeerPort port;
+    private final List<PeerPort.Registration> served;
+    private final CompletableFuture<Void> restart = new CompletableFuture<>();
+
+    private final ExecutorService calls = new ThreadPoolExecutor(
+            0,
+            1,
+            1,
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(MAX_QUEUED_CALLS),
+            DaemonThreads.named("raftlog-recovery-calls"));
+
+    /** Starts serving the calls of coordinators. */
+    public Survivor(
+            RaftMember self,
+            HostedMetadataGroup metadata,
+            DataDirectory directory,
+            OpenReplicas replicas,
+            Generation generation) {
+        this.self = self;
+        this.metadata = metadata;
+        this.directory = directory;
+        this.replicas = replicas;
+        this.generation = generation;
+        this.groups = metadata.host().recovery();
+        this.port = metadata.host().peers().port();
+        this.served = List.of(
+                port.serveCalls(SURVEY, request -> submit(() -> survey(request))),
+                port.serveCalls(ORDER, order -> submit(() -> accept(order))));
+    }
+
+    private <T> CompletableFuture<T> submit(Callable<T> call) {
+        var result = new CompletableFuture<T>();
+        try {
+            calls.execute(() -> {
+                try {
+                    result.complete(call.call());
+                } catch (Exception e) {
+                    result.completeExceptionally(e);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            result.completeExceptionally(new IOException("too many recoveries are being planned", e));
+        }
+        return result;
+    }
+
+    NodeSurvey survey(SurveyRequest request) throws IOException {
+        NodeSurvey.Builder survey = NodeSurvey.newBuilder()
+                .setDirectoryId(ByteStrings.of(directory.directoryId()))
+                .setGeneration(generation.current())
+                .setPreparedGeneration(generation.prepared().getGeneration());
+        List<RaftMember> silent =
+                request.getSilentList().stream().map(Generation::member).toList();
+        survey.addAllHeard(PeerResponses.of(
+                        port, silent, LostMajorityCheck.PRESENCE, Empty.getDefaultInstance(), LostMajorityCheck.TIMEOUT)
+                .keySet());
+
+        UUID metadataGroup = metadata.groupId();
+        Optional<ReplicaState> own = groups.state(metadataGroup);
+        if (own.isPresent()) {
+            survey.setMetadata(describe(own.get()))
+                    .setImage(MetadataReplay.replay(
+                            new MetadataSnapshotFile(new LocalDisk(), directory.metadata()),
+                            index -> groups.commandsAfter(metadataGroup, index)));
+        }
+
+        Set<UUID> quarantined = metadata.host().quarantined().keySet();
+        Set<PartitionId> partitions = new HashSet<>(replicas.onDisk());
+        quarantined.stream()
+                .filter(group -> !group.equals(metadataGroup))
+                .forEach(group -> partitions.add(PartitionId.fromUuid(group)));
+        for (PartitionId id : partitions) {
+            ReplicaSurvey.Builder replica = groups.state(id.asUuid())
+                    .map(Survivor::describe)
+                    .orElseGet(ReplicaSurvey::newBuilder)
+                    .setPartition(PartitionIds.toProto(id))
+                    .setQuarantined(quarantined.contains(id.asUuid()));
+            replicas.find(id)
+                    .flatMap(LocalPartition::status)
+                    .ifPresent(status -> replica.setEndOffset(status.logEndOffset()));
+            survey.addReplicas(replica);
+        }
+        return survey.build();
+    }
+
+    private static ReplicaSurvey.Builder describe(ReplicaState state) {
+        return ReplicaSurvey.newBuilder()
+                .setTerm(state.term())
+                .setLeader(state.leader())
+                .setLastTerm(state.last().term())
+                .setLastIndex(state.last().index())
+                .addAllVoters(state.voters())
+                .addAllPreviousVoters(state.previousVoters());
+    }
+
+    /** Records an order. The metadata's winner gets its order last, and {@link #run} then begins the recovery. */
+    Empty accept(RecoveryOrder order) throws IOException {
+        if (order.getMetadataWinner() == self.nodeId()) {
+            // Nothing may enter the Raft log that the state machine cannot apply.
+            MetadataCodec.decodeCommand(command(order));
+        }
+        generation.prepare(order);
+        return Empty.getDefaultInstance();
+    }
+
+    private static ByteBuffer command(RecoveryOrder order) {
+        return MetadataCodec.encodeCommand(order.getCommand(), Commands.RECOVERY_LEVEL);
+    }
+
+    /** Executes an order that is due, or had begun before a crash. Returns the delay before the next run. */
+    public Duration run() {
+        try {
+            if (generation.prepared().getMetadataWinner() == self.nodeId()) {
+                generation.begin();
+            }
+            Optional<RecoveryOrder> order = generation.unfinished();
+            if (order.isPresent()) {
+                execute(order.get());
+            }
+            return POLL_INTERVAL;
+        } catch (IOException e) {
+            LOG.error("cannot recover the metadata group; it will be retried", e);
+            return FAILURE_BACKOFF;
+        }
+    }
+
+    private void execute(RecoveryOrder order) throws IOException {
+        int winner = order.getMetadataWinner();
+        LOG.warn("recovering from a lost majority with the metadata of node {}; this node restarts", winner);
+        if (winner == self.nodeId()) {
+            long term = RecoveryPlan.termOf(order.getGeneration());
+            groups.takeOver(metadata.groupId(), self, term, List.of(command(order)));
+        } else {
+            groups.quarantine(metadata.groupId(), "the cluster was recovered with the metadata of node " + winner);
+        }
+        generation.finish();
+        restart.complete(null);
+    }
+
+    /** Completes when the node must restart, because all that it has derived from the old metadata is obsolete. */
+    public CompletableFuture<Void> restart() {
+        return restart;
+    }
+
+    @Override
+    public void close() {
+        served.forEach(PeerPort.Registration::close);
+        calls.shutdown();
+    }
+}

@@ -1,0 +1,238 @@
+package io.raftlog.broker.storage;
+
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.log.disk.ChecksummedFile;
+import io.raftlog.log.disk.Disk;
+import io.raftlog.metadata.v1.GenerationFile;
+import io.raftlog.metadata.v1.NodeAt;
+import io.raftlog.metadata.v1.RecoveryOrder;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.raft.RaftMember;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The generation of the cluster that this node's data belongs to. Each recovery from a lost majority begins a higher
+ * one, and nodes of different generations exchange no messages. A node that reaches a higher generation follows it if
+ * it was prepared for it or has no data, and is fenced otherwise.
+ *
+ * <p>Thread-safe. The files are written under the lock, which happens only during a recovery.
+ */
+public final class Generation {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Generation.class);
+
+    /** {@code RLGN}: raftlog generation. */
+    private static final int MAGIC = 0x524C474E;
+
+    private static final int VERSION = 1;
+
+    private final int nodeId;
+    private final ChecksummedFile file;
+    private final ChecksummedFile fence;
+    private final BooleanSupplier hasData;
+    private final CompletableFuture<Void> fenced = new CompletableFuture<>();
+
+    private volatile GenerationFile state;
+
+    /** Whether all other nodes are refused, whatever their generation. */
+    private volatile boolean isolated;
+
+    /** Whether a caller has claimed a higher generation since {@link #takeSuspicion}. */
+    private volatile boolean suspicious;
+
+    private Generation(int nodeId, Disk disk, Path directory, BooleanSupplier hasData) throws IOException {
+        this.nodeId = nodeId;
+        this.file = new ChecksummedFile(disk, directory.resolve("generation"), MAGIC, VERSION);
+        this.fence = new ChecksummedFile(disk, directory.resolve("fenced"), MAGIC, VERSION);
+        this.hasData = hasData;
+        this.state = GenerationFile.parseFrom(file.read().orElse(ByteBuffer.allocate(0)));
+        this.isolated = state.getBegun();
+    }
+
+    /**
+     * Reads the generation of a data directory. Refuses a directory that was fenced.
+     *
+     * @param hasData whether the node has ever opened a Raft group
+     */
+    public static Generation open(int nodeId, Disk disk, Path directory, BooleanSupplier hasData)
+            throws NodeStartException {
+        try {
+            var generation = new Generation(nodeId, disk, directory, hasData);
+            if (generation.fence.read().isPresent()) {
+                throw generation.fencedError();
+            }
+            return generation;
+        } catch (IOException e) {
+            throw new NodeStartException(
+                    ErrorCode.WRONG_DATA_DIRECTORY,
+                    "cannot read the generation of " + directory + ": " + e.getMessage(),
+                    "restore the file, or start the node with an empty data.dir",
+                    e);
+        }
+    }
+
+    /** The current generation; 0 if the cluster was never recovered. */
+    public long current() {
+        return state.getGeneration();
+    }
+
+    /**
+     * Returns the given nodes, and the survivors of the latest recovery and of the prepared one. A survivor whose
+     * metadata is rebuilt needs them, because all founding nodes may be lost.
+     */
+    public List<RaftMember> contacts(List<RaftMember> known) {
+        GenerationFile now = state;
+        Stream<NodeAt> survivors =
+                Stream.concat(now.getSurvivorsList().stream(), now.getPrepared().getSurvivorsList().stream());
+        return Stream.concat(known.stream(), survivors.map(Generation::member))
+                .distinct()
+                .toList();
+    }
+
+    public static RaftMember member(NodeAt node) {
+        return new RaftMember(node.getNodeId(), NodeAddress.parse(node.getRaftAddress()));
+    }
+
+    /** Fails with {@link NodeStartException} when this node is fenced. Never completes otherwise. */
+    public CompletableFuture<Void> fenced() {
+        return fenced;
+    }
+
+    /** Returns why messages from or to a node of this generation are refused; empty if they are allowed. */
+    public Optional<String> refusal(long other) {
+        if (other > current()) {
+            // Anybody can claim a generation, so a claim never fences this node: it only makes it call the others.
+            suspicious = true;
+            followIfPrepared(other);
+        }
+        if (isolated) {
+            return Optional.of("node " + nodeId + " is leaving its generation of the cluster");
+        }
+        return other == current()
+                ? Optional.empty()
+                : Optional.of("the cluster was recovered from a lost majority, and the nodes are in different"
+                        + " generations: " + Long.toHexString(current()) + " and " + Long.toHexString(other));
+    }
+
+    /** Returns whether this node should call the others to learn their generation, and resets a caller's claim. */
+    public boolean takeSuspicion() {
+        boolean claimed = suspicious;
+        suspicious = false;
+        return claimed || state.hasPrepared();
+    }
+
+    /** Handles the generation that another node has reported, on a connection to that node's known address. */
+    public void reached(int otherNodeId, long other) {
+        if (other > current()) {
+            followOrFence(otherNodeId, other);
+        }
+    }
+
+    private synchronized void followOrFence(int otherNodeId, long other) {
+        followIfPrepared(other);
+        if (other <= current() || isolated) {
+            return;
+        }
+        // Isolate first, so that no data of the old generation can arrive after the check.
+        isolated = true;
+        try {
+            if (!hasData.getAsBoolean()) {
+                write(GenerationFile.newBuilder().setGeneration(other).build());
+                isolated = false;
+                return;
+            }
+            LOG.warn("node {} belongs to a later generation of the cluster; node {} is fenced", otherNodeId, nodeId);
+            fence.write(ByteBuffer.allocate(Long.BYTES).putLong(other).flip());
+            fenced.completeExceptionally(fencedError());
+        } catch (IOException e) {
+            failed(e);
+        }
+    }
+
+    private synchronized void followIfPrepared(long other) {
+        if (!isolated && state.hasPrepared() && state.getPrepared().getGeneration() == other) {
+            try {
+                begin();
+            } catch (IOException e) {
+                failed(e);
+            }
+        }
+    }
+
+    private void failed(IOException failure) {
+        isolated = true;
+        fenced.completeExceptionally(new NodeStartException(
+                ErrorCode.STORAGE_FAILED,
+                "cannot record that the cluster was recovered: " + failure,
+                "check the disk of " + file.path(),
+                failure));
+    }
+
+    private NodeStartException fencedError() {
+        return new NodeStartException(
+                ErrorCode.NODE_FENCED,
+                "the cluster was recovered without node " + nodeId + ", so its data belongs to an abandoned history."
+                        + " The files are kept",
+                "to rejoin the cluster, move data.dir away and start the node with an empty one; see"
+                        + " docs/operations.md, \"A majority is lost\"");
+    }
+
+    /** Durably records an order. It has no effect until it {@linkplain #begin begins} on one of the survivors. */
+    public synchronized void prepare(RecoveryOrder order) throws IOException {
+        if (isolated || order.getGeneration() <= current()) {
+            throw new IOException("node " + nodeId + " takes part in another recovery");
+        }
+        order.getSurvivorsList().forEach(Generation::member);
+        write(state.toBuilder().setPrepared(order).build());
+    }
+
+    /** The order that this node is prepared for; the default instance if there is none. */
+    public RecoveryOrder prepared() {
+        return state.getPrepared();
+    }
+
+    /**
+     * Begins the prepared order, durably. If the metadata group has a quorum, this node is in the new generation at
+     * once. Otherwise it refuses all nodes until the order is {@linkplain #finish finished} and the node has restarted.
+     */
+    public synchronized void begin() throws IOException {
+        if (isolated || !state.hasPrepared()) {
+            return;
+        }
+        if (state.getPrepared().getMetadataWinner() == 0) {
+            finish();
+        } else {
+            write(state.toBuilder().setBegun(true).build());
+            isolated = true;
+        }
+    }
+
+    /** The order that has begun and is not finished; this survives a crash. */
+    public Optional<RecoveryOrder> unfinished() {
+        GenerationFile now = state;
+        return now.getBegun() ? Optional.of(now.getPrepared()) : Optional.empty();
+    }
+
+    /** Durably enters the generation of the prepared order. */
+    public synchronized void finish() throws IOException {
+        write(GenerationFile.newBuilder()
+                .setGeneration(state.getPrepared().getGeneration())
+                .addAllSurvivors(state.getPrepared().getSurvivorsList())
+                .build());
+    }
+
+    private void write(GenerationFile next) throws IOException {
+        file.write(next.toByteString().asReadOnlyByteBuffer());
+        state = next;
+    }
+}

@@ -1,0 +1,49 @@
+package io.raftlog.metadata;
+
+import com.google.protobuf.ByteString;
+import io.raftlog.metadata.v1.NodeSurvey;
+import io.raftlog.raft.EntryPosition;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Computes the metadata that a replica would have if its whole Raft log were committed. Without a majority nothing is
+ * committed, so a restarted node knows only its snapshot, and may know nothing.
+ */
+public final class MetadataReplay {
+
+    /** The Raft log of the metadata group. */
+    @FunctionalInterface
+    public interface RaftLog {
+        /** Returns the commands of all entries after this index. */
+        List<ByteBuffer> commandsAfter(long index) throws IOException;
+    }
+
+    private MetadataReplay() {}
+
+    /** Replays the log on a copy of the snapshot, and returns the image for a {@link NodeSurvey}. */
+    public static ByteString replay(MetadataSnapshotFile file, RaftLog log) throws IOException {
+        Optional<MetadataSnapshot> snapshot = file.read();
+        MetadataState state = snapshot.map(MetadataState::new).orElseGet(MetadataState::new);
+        EntryPosition applied = snapshot.map(MetadataSnapshot::applied).orElse(EntryPosition.NONE);
+        for (ByteBuffer command : log.commandsAfter(applied.index())) {
+            state.apply(MetadataCodec.decodeCommand(command));
+        }
+        return encode(state.image());
+    }
+
+    static ByteString encode(MetadataImage image) {
+        return ByteString.copyFrom(MetadataSnapshotCodec.encode(
+                new MetadataSnapshot(new EntryPosition(0, 0), image, GroupLogImage.EMPTY)));
+    }
+
+    /** Returns the metadata of a survey, which is empty if the node has no replica of it. */
+    public static MetadataImage imageOf(NodeSurvey survey) {
+        return survey.getImage().isEmpty()
+                ? MetadataImage.EMPTY
+                : MetadataSnapshotCodec.decode(survey.getImage().asReadOnlyByteBuffer())
+                        .image();
+    }
+}

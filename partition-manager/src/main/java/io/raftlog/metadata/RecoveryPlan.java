@@ -1,0 +1,391 @@
+package io.raftlog.metadata;
+
+import io.raftlog.metadata.Reassignment.Phase;
+import io.raftlog.metadata.transaction.PartitionIds;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.NodeSurvey;
+import io.raftlog.metadata.v1.Recover;
+import io.raftlog.metadata.v1.ReplicaOfNode;
+import io.raftlog.metadata.v1.ReplicaSurvey;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Decides how a cluster continues with the replicas that are left; see {@code docs/design/lost-majority.md}. A group
+ * that has a quorum keeps all its entries. In any other group, the most up-to-date replica (Raft §5.4.1) becomes the
+ * only voter.
+ *
+ * <p>Immutable. A pure function of the surveys.
+ */
+public final class RecoveryPlan {
+
+    /** A recovery raises terms by more than this. Lost nodes are assumed to hold fewer elections without survivors. */
+    public static final long TERM_GAP = 1_000_000;
+
+    private static final Comparator<ReplicaSurvey> UP_TO_DATE =
+            Comparator.comparingLong(ReplicaSurvey::getLastTerm).thenComparingLong(ReplicaSurvey::getLastIndex);
+
+    /**
+     * A partition that continues without a quorum.
+     *
+     * @param winner the node whose replica is kept, or that gets an empty one
+     * @param endOffset the offset after the last record that is kept; records from there on may be lost
+     * @param empty whether no usable replica is left
+     * @param quarantined the nodes whose quarantined replicas are deleted
+     */
+    public record Takeover(
+            PartitionId partition, int winner, long endOffset, boolean empty, List<Integer> quarantined) {}
+
+    private final MetadataImage image;
+
+    /** The nodes that have responded with the data directory that they have registered. */
+    private final NavigableMap<Integer, NodeSurvey> survivors = new TreeMap<>();
+
+    private final SortedSet<Integer> lost;
+    private final SortedSet<Integer> heard = new TreeSet<>();
+    private final Map<PartitionId, SortedMap<Integer, ReplicaSurvey>> replicas = new LinkedHashMap<>();
+    private final int metadataSource;
+    private final boolean metadataLost;
+    private final long term;
+    private final List<Reassignment> steps = new ArrayList<>();
+    private final List<Takeover> takeovers = new ArrayList<>();
+
+    private RecoveryPlan(Map<Integer, NodeSurvey> surveys, int metadataSource, MetadataImage image) {
+        this.image = image;
+        this.metadataSource = metadataSource;
+        new TreeMap<>(surveys).forEach((nodeId, survey) -> {
+            if (isRegistered(nodeId, survey, image)) {
+                add(nodeId, survey);
+            }
+        });
+        heard.removeAll(surveys.keySet());
+        lost = new TreeSet<>(image.nodes().keySet());
+        lost.removeAll(survivors.keySet());
+        Function<Integer, ReplicaSurvey> metadata = nodeId ->
+                surveys.getOrDefault(nodeId, NodeSurvey.getDefaultInstance()).getMetadata();
+        metadataLost = !hasQuorum(metadata.apply(metadataSource), nodeId -> hasEntries(metadata.apply(nodeId)));
+        term = nextTerm();
+        image.topics().values().forEach(topic -> topic.replicas().forEach((id, nodes) -> plan(topic, id, nodes)));
+    }
+
+    /**
+     * Plans a recovery. Returns empty if no node has usable metadata.
+     *
+     * @param surveys the responses of all nodes that could be reached, by node id
+     */
+    public static Optional<RecoveryPlan> of(Map<Integer, NodeSurvey> surveys) {
+        List<Map.Entry<Integer, NodeSurvey>> newestFirst = new ArrayList<>(new TreeMap<>(surveys).entrySet());
+        newestFirst.sort(Comparator.comparing(node -> node.getValue().getMetadata(), UP_TO_DATE.reversed()));
+        for (Map.Entry<Integer, NodeSurvey> node : newestFirst) {
+            MetadataImage image = MetadataReplay.imageOf(node.getValue());
+            if (isRegistered(node.getKey(), node.getValue(), image)) {
+                return Optional.of(new RecoveryPlan(surveys, node.getKey(), image));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isRegistered(int nodeId, NodeSurvey survey, MetadataImage image) {
+        return image.node(nodeId)
+                .filter(node -> ByteStrings.of(node.directoryId()).equals(survey.getDirectoryId()))
+                .isPresent();
+    }
+
+    private void add(int nodeId, NodeSurvey survey) {
+        survivors.put(nodeId, survey);
+        heard.addAll(survey.getHeardList());
+        for (ReplicaSurvey replica : survey.getReplicasList()) {
+            replicas.computeIfAbsent(PartitionIds.fromProto(replica.getPartition()), id -> new TreeMap<>())
+                    .put(nodeId, replica);
+        }
+    }
+
+    /** Rounds the term, so that an election in some group does not change the plan of a repeated command. */
+    private long nextTerm() {
+        long highest = 0;
+        for (NodeSurvey survey : survivors.values()) {
+            highest = Math.max(highest, termOf(survey.getGeneration()));
+            highest = Math.max(highest, survey.getMetadata().getTerm());
+            for (ReplicaSurvey replica : survey.getReplicasList()) {
+                highest = Math.max(highest, replica.getTerm());
+            }
+        }
+        // The winner of an interrupted recovery may return with its generation, which must not fence this one.
+        long prepared = survivors.values().stream()
+                .mapToLong(NodeSurvey::getPreparedGeneration)
+                .max()
+                .orElse(0);
+        long next = termAbove(highest);
+        return prepared == generationOf(next) ? next : termAbove(Math.max(highest, termOf(prepared)));
+    }
+
+    private static long termAbove(long highest) {
+        return (highest / TERM_GAP + 2) * TERM_GAP;
+    }
+
+    private static boolean hasEntries(ReplicaSurvey replica) {
+        return replica.getLastTerm() > 0;
+    }
+
+    private static boolean hasQuorum(ReplicaSurvey newest, Predicate<Integer> votes) {
+        return isMajority(newest.getVotersList(), votes)
+                && (newest.getPreviousVotersCount() == 0 || isMajority(newest.getPreviousVotersList(), votes));
+    }
+
+    private static boolean isMajority(List<Integer> voters, Predicate<Integer> votes) {
+        return 2 * voters.stream().filter(votes).count() > voters.size();
+    }
+
+    private void plan(RegisteredTopic topic, PartitionId id, List<Integer> assigned) {
+        SortedMap<Integer, ReplicaSurvey> usable = new TreeMap<>(held(id));
+        usable.entrySet().removeIf(replica -> !hasEntries(replica.getValue()) || isBeingDeleted(id, replica.getKey()));
+        // Of equal replicas the first one in the assignment wins, so a repeated recovery keeps its winner.
+        Optional<Map.Entry<Integer, ReplicaSurvey>> newest = usable.entrySet().stream()
+                .max(Map.Entry.<Integer, ReplicaSurvey>comparingByValue(UP_TO_DATE)
+                        .thenComparingInt(replica -> -rank(assigned, replica.getKey())));
+        Optional<Reassignment> inProgress = image.membership().reassignment(id);
+
+        // Ratis ignores the vote of an empty replica once there are entries, but a leader is about to send them.
+        boolean blankVotes =
+                newest.map(replica -> replica.getValue().getLeader()).orElse(true);
+        Predicate<Integer> votes = nodeId -> usable.containsKey(nodeId) || (blankVotes && isBlank(id, nodeId));
+        ReplicaSurvey configuration = newest.map(Map.Entry::getValue)
+                .orElse(ReplicaSurvey.newBuilder().addAllVoters(assigned).build());
+        boolean awaitsTakeover =
+                newest.isEmpty() && inProgress.filter(Reassignment::isTakeover).isPresent();
+        if (awaitsTakeover || !hasQuorum(configuration, votes)) {
+            takeOver(id, assigned, newest);
+            return;
+        }
+
+        List<Integer> voters = configuration.getVotersList();
+        boolean involvesLost = Stream.of(
+                        assigned,
+                        voters,
+                        inProgress.map(step -> List.of(step.incoming())).orElse(List.of()))
+                .anyMatch(nodeIds -> !Collections.disjoint(nodeIds, lost));
+        // The lost entries of the metadata may have moved replicas, so the group's own configuration counts.
+        boolean mayHaveMoved = metadataLost
+                && (inProgress.isPresent()
+                        || !Set.copyOf(voters).equals(Set.copyOf(assigned))
+                        || !assigned.containsAll(held(id).keySet()));
+        if (involvesLost || mayHaveMoved) {
+            List<Integer> kept = voters.stream()
+                    .filter(votes)
+                    .sorted(Comparator.comparingInt(nodeId -> rank(assigned, nodeId)))
+                    .limit(topic.replicationFactor())
+                    .toList();
+            addStep(id, kept, Phase.SHRINKING);
+        }
+    }
+
+    private void takeOver(PartitionId id, List<Integer> assigned, Optional<Map.Entry<Integer, ReplicaSurvey>> newest) {
+        int winner = newest.map(Map.Entry::getKey)
+                .or(() -> assigned.stream().filter(survivors::containsKey).findFirst())
+                .orElseGet(() -> List.copyOf(survivors.keySet()).get(takeovers.size() % survivors.size()));
+        addStep(id, List.of(winner), newest.isPresent() ? Phase.RECOVERING : Phase.RECREATING);
+        takeovers.add(new Takeover(
+                id,
+                winner,
+                newest.map(replica -> replica.getValue().getEndOffset()).orElse(0L),
+                newest.isEmpty(),
+                held(id).entrySet().stream()
+                        .filter(replica -> replica.getValue().getQuarantined())
+                        .map(Map.Entry::getKey)
+                        .toList()));
+    }
+
+    private void addStep(PartitionId id, List<Integer> target, Phase phase) {
+        // A node that is assigned, or is the target of a move, may open its replica after the survey.
+        SortedSet<Integer> obsolete = new TreeSet<>(held(id).keySet());
+        image.topic(id.topicId())
+                .ifPresent(topic ->
+                        obsolete.addAll(topic.partitions().get(id.partition()).replicas()));
+        image.membership().reassignment(id).ifPresent(step -> obsolete.add(step.incoming()));
+        obsolete.removeIf(nodeId -> target.contains(nodeId) || !survivors.containsKey(nodeId));
+        steps.add(new Reassignment(
+                id, target, Reassignment.NO_NODE, Reassignment.NO_NODE, phase, term, List.copyOf(obsolete)));
+    }
+
+    /** The replicas of a partition on the survivors, usable or not. */
+    private SortedMap<Integer, ReplicaSurvey> held(PartitionId id) {
+        return replicas.getOrDefault(id, Collections.emptySortedMap());
+    }
+
+    private boolean isBeingDeleted(PartitionId id, int nodeId) {
+        return image.membership().hasLeft(id, nodeId)
+                || image.membership()
+                        .reassignment(id)
+                        .filter(step -> step.phase() == Phase.WIPING && step.incoming() == nodeId)
+                        .isPresent();
+    }
+
+    /** Whether a survivor's replica is new, so that it has lost nothing although it is empty. */
+    private boolean isBlank(PartitionId id, int nodeId) {
+        return survivors.containsKey(nodeId)
+                && image.membership()
+                        .blank()
+                        .getOrDefault(id, Collections.emptySortedSet())
+                        .contains(nodeId)
+                && !held(id).getOrDefault(nodeId, ReplicaSurvey.getDefaultInstance())
+                        .getQuarantined();
+    }
+
+    /** Orders nodes as the assignment does, and all others after them by id. */
+    private static int rank(List<Integer> assigned, int nodeId) {
+        return assigned.contains(nodeId) ? assigned.indexOf(nodeId) - assigned.size() : nodeId;
+    }
+
+    /**
+     * Returns why the plan must not be applied or shown.
+     *
+     * @param declared the nodes that the operator has declared lost
+     * @param apply whether the plan is to be applied, which needs all lost nodes to be declared
+     */
+    public Optional<Refusal> refusal(Set<Integer> declared, boolean apply) {
+        SortedSet<Integer> running = new TreeSet<>(declared);
+        running.retainAll(survivors.keySet());
+        if (!running.isEmpty()) {
+            return refused(
+                    "nodes " + running + " are not lost: they run, and have their data directories",
+                    "see which nodes are lost: raftlog cluster recover");
+        }
+        SortedSet<Integer> reachable = new TreeSet<>(heard);
+        reachable.retainAll(lost);
+        if (!reachable.isEmpty()) {
+            return refused(
+                    "nodes " + reachable + " are not lost: they respond to some nodes, but not to all",
+                    "repair the network between the nodes, or stop these nodes for good");
+        }
+        if (!metadataLost && takeovers.isEmpty()) {
+            return refused(
+                    "nothing has lost its majority, so there is nothing to recover",
+                    lost.isEmpty()
+                            ? "see the state of the cluster: raftlog cluster health"
+                            : "to give up a node without losing records: raftlog node remove " + lost.first()
+                                    + " --dead");
+        }
+        if (image.level() < Commands.RECOVERY_LEVEL) {
+            return Optional.of(Refusal.of(
+                    ErrorCode.LEVEL_TOO_LOW,
+                    "a recovery needs cluster level " + Commands.RECOVERY_LEVEL + ", the cluster is at "
+                            + image.level()));
+        }
+        // An interrupted recovery may have removed the declared nodes already.
+        Set<Integer> registered = new TreeSet<>(declared);
+        registered.removeAll(image.membership().removed().keySet());
+        if ((apply || !declared.isEmpty()) && !registered.equals(lost)) {
+            return refused(
+                    "the nodes that do not respond with their data directories are " + lost + ", but "
+                            + new TreeSet<>(declared) + " are declared lost",
+                    "start all nodes that still have their data; then see the plan: raftlog cluster recover");
+        }
+        if (apply
+                && metadataLost
+                && survivors.values().stream().anyMatch(it -> it.getMetadata().getLeader())) {
+            return Optional.of(new Refusal(
+                    ErrorCode.CHANGE_IN_PROGRESS,
+                    "the metadata group still has a leader, which steps down within seconds if its majority is lost",
+                    "run the command again"));
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<Refusal> refused(String message, String hint) {
+        return Optional.of(new Refusal(ErrorCode.RECOVERY_REFUSED, message, hint));
+    }
+
+    /** The command that applies the plan to {@link #image}. */
+    public Command command(long nowMs) {
+        Recover.Builder recover = Recover.newBuilder()
+                .setVersion(image.version())
+                .addAllLostNodes(lost)
+                .setMetadataLost(metadataLost)
+                .setNowMs(nowMs);
+        steps.forEach(step -> recover.addSteps(MetadataCodec.toProto(step)));
+        unknownReplicas()
+                .filter(replica -> image.topic(partitionOf(replica).topicId()).isPresent())
+                .forEach(recover::addStrays);
+        return Commands.recover(recover.build());
+    }
+
+    private Stream<ReplicaOfNode> unknownReplicas() {
+        return replicas.entrySet().stream()
+                .filter(partition -> metadataLost
+                        && !image.contains(partition.getKey())
+                        && !image.deletedTopics().contains(partition.getKey().topicId()))
+                .flatMap(partition -> partition.getValue().keySet().stream()
+                        .map(nodeId -> Commands.replica(partition.getKey(), nodeId)));
+    }
+
+    private static PartitionId partitionOf(ReplicaOfNode replica) {
+        return PartitionIds.fromProto(replica.getPartition());
+    }
+
+    /** The partitions that survivors hold but the metadata does not know, because their creation is lost. */
+    public List<PartitionId> unknownPartitions() {
+        return unknownReplicas().map(RecoveryPlan::partitionOf).distinct().toList();
+    }
+
+    /** The most up-to-date metadata among the survivors. */
+    public MetadataImage image() {
+        return image;
+    }
+
+    /** The node that takes over the metadata group; 0 if the group has a quorum. */
+    public int metadataWinner() {
+        return metadataLost ? metadataSource : 0;
+    }
+
+    public SortedSet<Integer> survivors() {
+        return new TreeSet<>(survivors.keySet());
+    }
+
+    /** The registered nodes that do not respond, or respond with another data directory. */
+    public SortedSet<Integer> lost() {
+        return Collections.unmodifiableSortedSet(lost);
+    }
+
+    public List<Takeover> takeovers() {
+        return List.copyOf(takeovers);
+    }
+
+    /**
+     * Identifies the cluster after this recovery. The high half is the new term, so later generations are higher. The
+     * low half is a hash of the survivors, so two separate recoveries of one cluster never share a generation.
+     */
+    public long generation() {
+        return generationOf(term);
+    }
+
+    private long generationOf(long newTerm) {
+        int hash = metadataWinner();
+        for (int nodeId : survivors.keySet()) {
+            hash = 31 * hash + image.node(nodeId).orElseThrow().directoryId().hashCode();
+        }
+        return newTerm << Integer.SIZE | Integer.toUnsignedLong(hash);
+    }
+
+    /** The term in which the recovery that began this generation took over its groups. */
+    public static long termOf(long generation) {
+        return generation >>> Integer.SIZE;
+    }
+}

@@ -1,0 +1,113 @@
+package io.raftlog.metadata;
+
+import io.raftlog.metadata.transaction.PartitionIds;
+import io.raftlog.metadata.transaction.Transactions;
+import io.raftlog.metadata.v1.Recover;
+import io.raftlog.metadata.v1.ReplicaOfNode;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Applies a {@link RecoveryPlan}: removes the lost nodes, and starts the steps of the partitions.
+ *
+ * <p>An instance handles a single command.
+ */
+public final class RecoveryRules {
+
+    /** How many producer ids and metadata versions a recovery of the metadata skips. No cluster uses that many. */
+    static final long GAP = 1L << 40;
+
+    private final MetadataDraft draft;
+
+    RecoveryRules(MetadataDraft draft) {
+        this.draft = draft;
+    }
+
+    /** Returns the lowest producer id that was allocated after the latest recovery of the metadata; 0 if none. */
+    public static long firstProducerIdSinceRecovery(MetadataImage image) {
+        return image.nextProducerId() / GAP * GAP;
+    }
+
+    Decision recover(Recover command) {
+        List<Reassignment> steps = steps(command);
+        boolean applicable = command.getVersion() == draft.before().version() && isConsistent(command, steps);
+        if (command.getMetadataLost()) {
+            // The group was taken over together with this command, so this part must not depend on the plan.
+            draft.skipLostEntries();
+        } else if (!applicable) {
+            return draft.refused(new Refusal(
+                    ErrorCode.CHANGE_IN_PROGRESS,
+                    "the metadata has changed since the recovery was planned",
+                    "run the command again"));
+        }
+        if (!applicable) {
+            return draft.done();
+        }
+        var moves = new ReplicaMoves(draft);
+        for (Reassignment step : steps) {
+            draft.setReplicas(step.partition(), step.target());
+            moves.reassign(step);
+        }
+        for (ReplicaOfNode stray : command.getStraysList()) {
+            draft.change(it -> it.leave(PartitionIds.fromProto(stray.getPartition()), stray.getNodeId()));
+        }
+        for (RegisteredNode node : draft.before().nodes().values()) {
+            if (command.getLostNodesList().contains(node.nodeId())) {
+                draft.remove(node.nodeId(), node.directoryId());
+            }
+        }
+        return moves.settled();
+    }
+
+    /** Whether the command leaves at least one node, and every partition with replicas on those nodes only. */
+    private boolean isConsistent(Recover command, List<Reassignment> steps) {
+        Set<Integer> survivors = new HashSet<>(draft.nodes().keySet());
+        command.getLostNodesList().forEach(survivors::remove);
+        Set<PartitionId> changed = new HashSet<>();
+        for (Reassignment step : steps) {
+            List<Integer> target = step.target();
+            if (!step.isRecovery()
+                    || step.incoming() != Reassignment.NO_NODE
+                    || step.outgoing() != Reassignment.NO_NODE
+                    || !draft.replicas().containsKey(step.partition())
+                    || target.isEmpty()
+                    || Set.copyOf(target).size() != target.size()
+                    || !survivors.containsAll(target)) {
+                return false;
+            }
+            changed.add(step.partition());
+        }
+        for (Map.Entry<PartitionId, List<Integer>> replicas : draft.replicas().entrySet()) {
+            if (!changed.contains(replicas.getKey()) && !survivors.containsAll(replicas.getValue())) {
+                return false;
+            }
+        }
+        return !survivors.isEmpty()
+                && command.getStraysList().stream()
+                        .noneMatch(stray -> draft.before().contains(PartitionIds.fromProto(stray.getPartition())));
+    }
+
+    /** Ends the transactions that may have lost records or state, so that they cannot commit. */
+    static void fence(Recover command, Transactions transactions) {
+        if (command.getMetadataLost()) {
+            transactions.fenceAll(command.getNowMs());
+        } else {
+            transactions.abortIn(
+                    steps(command).stream()
+                            .filter(Reassignment::isTakeover)
+                            .map(Reassignment::partition)
+                            .collect(Collectors.toSet()),
+                    command.getNowMs());
+        }
+    }
+
+    private static List<Reassignment> steps(Recover command) {
+        return command.getStepsList().stream().map(MetadataCodec::fromProto).toList();
+    }
+}

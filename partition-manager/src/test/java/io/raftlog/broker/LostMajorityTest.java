@@ -1,0 +1,345 @@
+package io.raftlog.broker;
+
+import static io.raftlog.broker.TestCluster.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.InitProducerRequest;
+import io.raftlog.protocol.v1.Notice;
+import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.protocol.v1.RecoverRequest;
+import io.raftlog.protocol.v1.RecoverResponse;
+import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.LogTruncationException;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(240)
+class LostMajorityTest {
+
+    @TempDir
+    Path folder;
+
+    @Slow("loses two nodes, recovers, and rebuilds them")
+    @Test
+    void theLastOfThreeNodesContinuesAndTheOthersAreFencedUntilTheyRejoinEmpty() throws Exception {
+        try (var nodes = new TestCluster(folder, 3).start()) {
+            PartitionId id = nodes.createPartition("orders");
+            nodes.append(id, "a", "b");
+            awaitEnd(nodes, 1, id, 2);
+            assertThat(recover(nodes, 1, false).getError().getMessage()).contains("nothing has lost its majority");
+            nodes.stop(1);
+            nodes.append(id, "lost");
+            long lostProducerId = newProducerId(nodes);
+            int lostEpoch = epoch(nodes, id);
+            nodes.close();
+            nodes.launch(1);
+
+            RecoverResponse plan = recover(nodes, 1, false);
+            assertThat(plan.getLostNodesList()).containsExactly(2, 3);
+            assertThat(plan.getMetadataNodeId()).isEqualTo(1);
+            assertThat(plan.getPartitionsList())
+                    .extracting(RecoverResponse.Partition::getTopic, RecoverResponse.Partition::getEndOffset)
+                    .containsExactly(tuple("orders", 2L));
+            assertThat(recover(nodes, 1, true, 2).getError().getCode()).isEqualTo(ErrorCode.RECOVERY_REFUSED.id());
+            assertThat(recover(nodes, 1, true, 2, 3)).isEqualTo(plan);
+            nodes.restartAfterRecovery(1);
+            nodes.start(1);
+
+            nodes.append(id, "c");
+            assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b", "2=c");
+            assertThat(epoch(nodes, id)).isGreaterThan(lostEpoch + 1_000);
+            assertThat(newProducerId(nodes)).isGreaterThan(lostProducerId + 1_000_000);
+
+            assertFenced(nodes, 2, 3);
+            nodes.files(2).wipe();
+            nodes.files(3).wipe();
+            nodes.start();
+            awaitReplicas(nodes, 3);
+            nodes.stop(1);
+            nodes.append(id, "d");
+            assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b", "2=c", "3=d");
+        }
+    }
+
+    @LongRunning("a variant of the recovery that CI runs")
+    @Test
+    void nodesWithReplacedDisksSayThatWaitingDoesNotHelpAndRejoinAfterTheRecovery() throws Exception {
+        // Without a checkpoint, the survivor's metadata is only in its Raft log.
+        try (var nodes = new TestCluster(folder, 3)
+                .with(Map.of("checkpoint.interval.ms", "600000", "raft.log.segment.bytes", "1048576"))
+                .start()) {
+            PartitionId id = nodes.createPartition("orders");
+            nodes.append(id, "a");
+            awaitEnd(nodes, 1, id, 1);
+            for (int nodeId : List.of(2, 3)) {
+                nodes.stop(nodeId);
+                nodes.files(nodeId).wipe();
+            }
+            nodes.launch(2);
+            nodes.launch(3);
+
+            for (int nodeId : nodes.runningIds()) {
+                eventually()
+                        .untilAsserted(() -> assertThat(nodes.status(nodeId).getNoticesList())
+                                .filteredOn(notice -> notice.getCode() == ErrorCode.MAJORITY_LOST.id())
+                                .extracting(Notice::getHint)
+                                .anyMatch(hint -> hint.contains("raftlog cluster recover")));
+            }
+            eventually().until(() -> !recover(nodes, 2, true, 2, 3).hasError());
+            nodes.restartAfterRecovery(1);
+            nodes.start();
+
+            awaitReplicas(nodes, 3);
+            nodes.stop(1);
+            nodes.append(id, "b");
+            assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b");
+        }
+    }
+
+    @LongRunning("five nodes")
+    @Test
+    void ofTwoSurvivorsTheMoreUpToDateOneWinsInEachGroup() throws Exception {
+        try (var nodes = new TestCluster(folder, 5).start()) {
+            PartitionId first = partitionOn(nodes, "first", 1, 2, 3, 4, 5);
+            PartitionId second = partitionOn(nodes, "second", 1, 2, 3, 4, 5);
+            PartitionId safe = partitionOn(nodes, "safe", 1, 2, 3);
+            PartitionId gone = partitionOn(nodes, "gone", 3, 4, 5);
+            nodes.append(safe, "kept");
+            nodes.append(gone, "lost");
+            awaitEnd(nodes, 2, safe, 1);
+            nodes.stop(2);
+            nodes.append(first, "only on 1");
+            awaitEnd(nodes, 1, first, 1);
+            nodes.stop(1);
+            nodes.files(2).setAside(NodeFiles.groupOf(first));
+            nodes.startNode(2);
+            nodes.append(second, "only on 2");
+            awaitEnd(nodes, 2, second, 1);
+            List.of(3, 4, 5, 2).forEach(nodes::stop);
+            nodes.files(2).putBack(NodeFiles.groupOf(first));
+            nodes.launch(1);
+            nodes.launch(2);
+
+            RecoverResponse plan =
+                    eventually().until(() -> recover(nodes, 1, true, 3, 4, 5), response -> !response.hasError());
+            assertThat(plan.getMetadataNodeId()).isEqualTo(2);
+            assertThat(plan.getPartitionsList())
+                    .extracting(
+                            RecoverResponse.Partition::getTopic,
+                            RecoverResponse.Partition::getEndOffset,
+                            RecoverResponse.Partition::getEmpty)
+                    .containsExactly(tuple("first", 1L, false), tuple("gone", 0L, true), tuple("second", 1L, false));
+            nodes.restartAfterRecovery(1, 2);
+            nodes.start(2);
+
+            awaitReplicas(nodes, 2);
+            nodes.append(gone, "new");
+            assertThat(nodes.readAll(first)).containsExactly("0=only on 1");
+            assertThat(nodes.readAll(second)).containsExactly("0=only on 2");
+            assertThat(nodes.readAll(safe)).containsExactly("0=kept");
+            assertThat(nodes.readAll(gone)).containsExactly("0=new");
+        }
+    }
+
+    @LongRunning("five nodes")
+    @Test
+    void partitionsAreRecoveredWithoutARestartIfTheMetadataHasItsMajority() throws Exception {
+        try (var nodes = new TestCluster(folder, 5).start()) {
+            PartitionId minority = partitionOn(nodes, "minority", 3, 4, 5);
+            PartitionId moving = partitionOn(nodes, "moving", 1, 2, 4);
+            nodes.append(minority, "a");
+            nodes.append(moving, "m");
+            awaitEnd(nodes, 3, minority, 1);
+            nodes.stop(4);
+            nodes.stop(5);
+            nodes.move("moving", 0, List.of(1, 5, 4));
+
+            assertThat(recover(nodes, 1, true, 3, 4, 5).getError().getMessage()).contains("[3] are not lost");
+            RecoverResponse plan = recover(nodes, 1, true, 4, 5);
+            assertThat(plan.hasError()).as("%s", plan.getError()).isFalse();
+            assertThat(plan.getMetadataNodeId()).isZero();
+            assertThat(plan.getPartitionsList())
+                    .extracting(RecoverResponse.Partition::getTopic)
+                    .containsExactly("minority");
+
+            assertFenced(nodes, 4, 5);
+            awaitReplicas(nodes, 3);
+            nodes.append(minority, "b");
+            assertThat(nodes.readAll(minority)).containsExactly("0=a", "1=b");
+            assertThat(nodes.readAll(moving)).containsExactly("0=m");
+        }
+    }
+
+    @LongRunning("a variant of the recovery that CI runs")
+    @Test
+    void partitionsWithTwoOrThreeQuarantinedReplicasAreRecovered() throws Exception {
+        try (var nodes = new TestCluster(folder, 3).start()) {
+            PartitionId two = nodes.createPartition("two");
+            PartitionId three = nodes.createPartition("three");
+            nodes.append(two, "a");
+            nodes.append(three, "lost");
+            awaitEnd(nodes, 1, two, 1);
+            nodes.close();
+            for (int nodeId : List.of(1, 2, 3)) {
+                nodes.files(nodeId).loseVotes(NodeFiles.groupOf(three));
+                if (nodeId != 1) {
+                    nodes.files(nodeId).loseVotes(NodeFiles.groupOf(two));
+                }
+            }
+            nodes.start();
+
+            assertThat(recover(nodes, 2, true).getPartitionsList())
+                    .extracting(RecoverResponse.Partition::getEmpty, RecoverResponse.Partition::getQuarantinedList)
+                    .containsExactly(tuple(true, List.of(1, 2, 3)), tuple(false, List.of(2, 3)));
+
+            awaitReplicas(nodes, 3);
+            nodes.append(three, "new");
+            assertThat(nodes.readAll(two)).containsExactly("0=a");
+            assertThat(nodes.readAll(three)).containsExactly("0=new");
+        }
+    }
+
+    @LongRunning("a variant of the recovery that CI runs")
+    @Test
+    void kafkaClientsDetectTheTruncationAndNoTransactionStaysOpen() throws Exception {
+        var partition = new TopicPartition("orders", 0);
+        try (var nodes = new TestCluster(folder, 3).withKafka().start()) {
+            PartitionId id = nodes.createPartition("orders");
+            var kafka = new KafkaAccess(nodes);
+            try (var idempotent = kafka.producer(1, Map.of());
+                    var transactional = kafka.producer(1, Map.of("transactional.id", "tx"));
+                    var consumer = kafka.consumer(1, Map.of("auto.offset.reset", "none"))) {
+                transactional.initTransactions();
+                KafkaAccess.get(idempotent.send(new ProducerRecord<>("orders", "a")));
+                transactional.beginTransaction();
+                KafkaAccess.get(transactional.send(new ProducerRecord<>("orders", "marker lost")));
+                consumer.assign(List.of(partition));
+                consumer.seek(partition, 0);
+                assertThat(KafkaAccess.read(consumer, 2)).hasSize(2);
+                awaitEnd(nodes, 1, id, 2);
+                nodes.stop(1);
+                // Node 1 keeps the partition as it is now, but learns that the transaction is complete.
+                nodes.files(1).setAside(NodeFiles.groupOf(id));
+                transactional.commitTransaction();
+                KafkaAccess.get(idempotent.send(new ProducerRecord<>("orders", "lost")));
+                assertThat(KafkaAccess.read(consumer, 1)).hasSize(1);
+                nodes.startNode(1);
+                nodes.awaitStable();
+                nodes.close();
+                nodes.files(1).putBack(NodeFiles.groupOf(id));
+                nodes.launch(1);
+
+                assertThat(recover(nodes, 1, true, 2, 3).getPartitions(0).getEndOffset())
+                        .isEqualTo(2);
+                nodes.restartAfterRecovery(1);
+                nodes.start(1);
+
+                for (String value : List.of("b", "c", "d")) {
+                    KafkaAccess.get(idempotent.send(new ProducerRecord<>("orders", value)));
+                }
+                assertThatExceptionOfType(LogTruncationException.class).isThrownBy(() -> KafkaAccess.read(consumer, 2));
+                transactional.close(Duration.ZERO);
+            }
+            try (var successor = kafka.producer(1, Map.of("transactional.id", "tx"));
+                    var consumer = kafka.consumer(1, Map.of("isolation.level", "read_committed"))) {
+                consumer.assign(List.of(partition));
+                consumer.seek(partition, 0);
+                // The successor starts afterwards, because it replaces the outcome that the metadata keeps.
+                assertThat(KafkaAccess.read(consumer, 5))
+                        .extracting(ConsumerRecord::value)
+                        .containsExactly("a", "marker lost", "b", "c", "d");
+                successor.initTransactions();
+                successor.beginTransaction();
+                successor.send(new ProducerRecord<>("orders", "e"));
+                successor.commitTransaction();
+                assertThat(KafkaAccess.read(consumer, 1))
+                        .extracting(ConsumerRecord::value)
+                        .containsExactly("e");
+            }
+        }
+    }
+
+    private static RecoverResponse recover(TestCluster nodes, int coordinator, boolean apply, Integer... lost) {
+        return nodes.client(coordinator)
+                .cluster()
+                .recover(RecoverRequest.newBuilder()
+                        .addAllLostNodes(List.of(lost))
+                        .setApply(apply)
+                        .build());
+    }
+
+    /** Starts lost nodes together, so that they are a majority of their groups as they know them. */
+    private static void assertFenced(TestCluster nodes, Integer... lost) throws Exception {
+        List<Node> returned = new ArrayList<>();
+        for (int nodeId : lost) {
+            returned.add(nodes.launch(nodeId));
+        }
+        for (Node node : returned) {
+            assertThatThrownBy(() -> node.stopped().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                    .hasMessageContaining("abandoned history");
+            assertThat(node.ready()).isCompletedExceptionally();
+            nodes.stop(node.nodeId());
+            assertThat(nodes.files(node.nodeId()).partitions()).isNotEmpty();
+            assertThatExceptionOfType(NodeStartException.class)
+                    .isThrownBy(() -> nodes.launch(node.nodeId()))
+                    .matches(refused -> refused.refusal().code() == ErrorCode.NODE_FENCED);
+        }
+    }
+
+    private static PartitionId partitionOn(TestCluster nodes, String topic, Integer... replicas) {
+        PartitionId id = TestClient.partition(nodes.create(topic, 1, replicas.length, Map.of()), 0);
+        nodes.move(topic, 0, List.of(replicas));
+        nodes.awaitStable();
+        return id;
+    }
+
+    private static void awaitEnd(TestCluster nodes, int nodeId, PartitionId id, long end) {
+        eventually()
+                .until(() -> nodes.replica(nodeId, id)
+                        .filter(replica -> replica.getHighWatermark() == end)
+                        .isPresent());
+    }
+
+    /** Waits until every partition has this many replicas, and all nodes are voters of the metadata group. */
+    private static void awaitReplicas(TestCluster nodes, int count) {
+        eventually().untilAsserted(() -> {
+            assertThat(nodes.metadata().getTopicsList())
+                    .isNotEmpty()
+                    .allMatch(topic -> topic.getPartitions(0).getReplicasCount() == count);
+            assertThat(nodes.metadata().getMovesList()).isEmpty();
+            assertThat(nodes.runningIds())
+                    .flatExtracting(nodeId -> nodes.status(nodeId).getNoticesList())
+                    .noneMatch(notice -> notice.getCode() == ErrorCode.NOT_READY.id()
+                            || notice.getCode() == ErrorCode.REPLICA_QUARANTINED.id());
+        });
+        nodes.awaitStable();
+    }
+
+    private static int epoch(TestCluster nodes, PartitionId id) {
+        return nodes.replica(nodes.leaderOf(id), id).orElseThrow().getLeaderEpoch();
+    }
+
+    private static long newProducerId(TestCluster nodes) {
+        return eventually()
+                .until(
+                        () -> nodes.anyClient().broker().initProducer(InitProducerRequest.getDefaultInstance()),
+                        response -> !response.hasError())
+                .getProducerId();
+    }
+}

@@ -1,0 +1,343 @@
+package io.raftlog.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.metadata.transaction.PartitionIds;
+import io.raftlog.metadata.transaction.Transaction;
+import io.raftlog.metadata.transaction.TransactionChanges;
+import io.raftlog.metadata.transaction.TransactionReply;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.NodeSurvey;
+import io.raftlog.metadata.v1.ReplicaSurvey;
+import io.raftlog.metadata.v1.TransactionChange;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import net.jqwik.api.Assume;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+
+/** Checks the plan of a recovery and its command, after random nodes and replicas of a random cluster are lost. */
+class RecoveryPlanProperties {
+
+    private static final List<Integer> NODES = List.of(1, 2, 3, 4, 5);
+
+    /** A cluster with moves in progress and an open transaction, after the loss. */
+    private static final class World {
+        final MetadataFixture metadata = new MetadataFixture().nodes(NODES.size());
+        final Random random;
+        final Set<Integer> lost = new TreeSet<>();
+        final Map<Integer, NodeSurvey> surveys = new TreeMap<>();
+
+        /** The voters of each partition's Raft group. A move may have changed them without the metadata knowing. */
+        final Map<PartitionId, List<Integer>> voters = new HashMap<>();
+
+        /** The replicas that are left and intact. */
+        final Map<PartitionId, Map<Integer, ReplicaSurvey>> intact = new HashMap<>();
+
+        final PartitionId inTransaction;
+        long commands;
+
+        World(long seed) {
+            random = new Random(seed);
+            metadata.accept(Commands.raiseLevel(Commands.RECOVERY_LEVEL, Set.copyOf(NODES)));
+            for (int topic = 0; topic < 3; topic++) {
+                metadata.create("t" + topic, 1 + random.nextInt(3), 1 + 2 * random.nextInt(3));
+            }
+            metadata.accept(Commands.allocateProducerIds(1, 1_000));
+            inTransaction = metadata.topic("t0").partitionId(0);
+            transact(TransactionChanges.begin("tx", 60_000, 17, -1, (short) -1, 0));
+            transact(TransactionChanges.enlist("tx", 17, (short) 0, Set.of(inTransaction), false, 0));
+            replicas().forEach(this::maybeMove);
+            NODES.forEach(nodeId -> metadata.accept(Commands.replicasBegun(nodeId, List.copyOf(voters.keySet()))));
+
+            lost.addAll(shuffledNodes().subList(0, random.nextInt(NODES.size())));
+            for (int nodeId : NODES) {
+                if (!lost.contains(nodeId)) {
+                    surveys.put(nodeId, survey(nodeId));
+                } else if (random.nextBoolean()) {
+                    surveys.put(nodeId, directory(new UUID(1, nodeId)).build());
+                }
+            }
+        }
+
+        private List<Integer> shuffledNodes() {
+            List<Integer> nodes = new ArrayList<>(NODES);
+            Collections.shuffle(nodes, random);
+            return nodes;
+        }
+
+        private void maybeMove(PartitionId id, List<Integer> assigned) {
+            if (random.nextInt(3) == 0) {
+                metadata.accept(Commands.moveReplicas(
+                        List.of(Commands.move(id, shuffledNodes().subList(0, assigned.size())))));
+            }
+            voters.put(
+                    id,
+                    image().membership()
+                            .reassignment(id)
+                            .filter(step -> step.phase() == Reassignment.Phase.ADDING && random.nextBoolean())
+                            .map(step -> step.appliedTo(assigned))
+                            .orElse(assigned));
+            intact.put(id, new TreeMap<>());
+        }
+
+        private static NodeSurvey.Builder directory(UUID id) {
+            return NodeSurvey.newBuilder().setDirectoryId(ByteStrings.of(id));
+        }
+
+        private NodeSurvey survey(int nodeId) {
+            NodeSurvey.Builder survey =
+                    directory(new UUID(0, nodeId)).setMetadata(replica(NODES)).setImage(MetadataReplay.encode(image()));
+            for (PartitionId id : replicas().keySet()) {
+                List<Integer> members = voters.getOrDefault(id, List.of());
+                if (members.contains(nodeId) && random.nextInt(8) == 0) {
+                    survey.addReplicasBuilder()
+                            .setPartition(PartitionIds.toProto(id))
+                            .setQuarantined(true);
+                } else if (members.contains(nodeId)) {
+                    ReplicaSurvey replica = replica(members)
+                            .setPartition(PartitionIds.toProto(id))
+                            .build();
+                    survey.addReplicas(replica);
+                    intactOf(id).put(nodeId, replica);
+                }
+            }
+            return survey.build();
+        }
+
+        private ReplicaSurvey.Builder replica(List<Integer> members) {
+            return ReplicaSurvey.newBuilder()
+                    .setTerm(3 + random.nextInt(3_000_000))
+                    .setLastTerm(1 + random.nextInt(3))
+                    .setLastIndex(random.nextInt(4))
+                    .setEndOffset(random.nextInt(1_000))
+                    .addAllVoters(members);
+        }
+
+        Map<Integer, ReplicaSurvey> intactOf(PartitionId id) {
+            return intact.getOrDefault(id, Map.of());
+        }
+
+        boolean hasMajority(PartitionId id) {
+            return 2 * intactOf(id).size() > voters.getOrDefault(id, List.of()).size();
+        }
+
+        boolean metadataLost() {
+            return 2 * lost.size() > NODES.size();
+        }
+
+        boolean anythingLost() {
+            return metadataLost() || !voters.keySet().stream().allMatch(this::hasMajority);
+        }
+
+        MetadataImage image() {
+            return metadata.state.image();
+        }
+
+        Map<PartitionId, List<Integer>> replicas() {
+            return new MetadataDraft(image()).replicas();
+        }
+
+        RecoveryPlan plan() {
+            return RecoveryPlan.of(surveys).orElseThrow();
+        }
+
+        void recover() {
+            Assume.that(anythingLost());
+            metadata.accept(
+                    MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(plan().command(0), image().level())));
+        }
+
+        TransactionReply transact(TransactionChange change) {
+            var reply = metadata.accept(Commands.changeTransactions(1, ++commands, 0, List.of(change)));
+            return ((MetadataReply.Transactions) reply).replies().get(0);
+        }
+
+        /** Sends the reports of the nodes until there is nothing to report. */
+        void finish() {
+            for (int round = 0; ; round++) {
+                assertThat(round).isLessThan(1_000);
+                ClusterMembership membership = image().membership();
+                if (membership.reassignments().isEmpty()
+                        && membership.departed().isEmpty()) {
+                    return;
+                }
+                for (Reassignment step : membership.reassignments().values()) {
+                    assertThat(membership.hasLeft(step.partition(), step.incoming())
+                                    && step.outgoing() == Reassignment.NO_NODE)
+                            .as("a new replica on the files of an obsolete one")
+                            .isFalse();
+                    metadata.accept(Commands.stepDone(step));
+                }
+                membership
+                        .departed()
+                        .forEach((id, nodes) ->
+                                nodes.forEach(nodeId -> metadata.accept(Commands.replicaDeleted(id, nodeId))));
+            }
+        }
+    }
+
+    private static boolean isAhead(ReplicaSurvey one, ReplicaSurvey other) {
+        return one.getLastTerm() != other.getLastTerm()
+                ? one.getLastTerm() > other.getLastTerm()
+                : one.getLastIndex() > other.getLastIndex();
+    }
+
+    @Property(tries = 500)
+    void exactlyTheGroupsWithoutAMajorityAreTakenOverByTheirMostUpToDateReplica(@ForAll long seed) {
+        World world = new World(seed);
+
+        RecoveryPlan plan = world.plan();
+
+        assertThat(plan.lost()).isEqualTo(world.lost);
+        assertThat(plan.metadataWinner() != 0).isEqualTo(world.metadataLost());
+        Optional.ofNullable(world.surveys.get(plan.metadataWinner()))
+                .ifPresent(winner -> assertThat(world.surveys.values())
+                        .noneMatch(other -> isAhead(other.getMetadata(), winner.getMetadata())));
+        assertThat(plan.takeovers())
+                .extracting(RecoveryPlan.Takeover::partition)
+                .containsExactlyInAnyOrderElementsOf(world.voters.keySet().stream()
+                        .filter(id -> !world.hasMajority(id))
+                        .toList());
+        for (RecoveryPlan.Takeover takeover : plan.takeovers()) {
+            Map<Integer, ReplicaSurvey> left = world.intactOf(takeover.partition());
+            ReplicaSurvey kept = left.getOrDefault(takeover.winner(), ReplicaSurvey.getDefaultInstance());
+            assertThat(takeover.winner()).isIn(plan.survivors());
+            assertThat(takeover.empty()).isEqualTo(left.isEmpty());
+            assertThat(takeover.endOffset()).isEqualTo(kept.getEndOffset());
+            assertThat(left.values()).noneMatch(other -> isAhead(other, kept));
+        }
+    }
+
+    @Property(tries = 500)
+    void aPlanAppliesOnlyIfAMajorityIsLostAndExactlyTheSilentNodesAreDeclaredLost(@ForAll long seed) {
+        World world = new World(seed);
+        Set<Integer> declared = new TreeSet<>(world.lost);
+        int other = 1 + world.random.nextInt(NODES.size());
+        if (world.random.nextBoolean() && !declared.add(other)) {
+            declared.remove(other);
+        }
+        boolean heard = world.random.nextInt(4) == 0 && !world.surveys.containsKey(other);
+        if (heard) {
+            world.surveys.replaceAll(
+                    (nodeId, survey) -> survey.toBuilder().addHeard(other).build());
+        }
+
+        Optional<Refusal> refusal = world.plan().refusal(declared, true);
+
+        assertThat(refusal.isEmpty()).isEqualTo(world.anythingLost() && declared.equals(world.lost) && !heard);
+    }
+
+    @Property(tries = 200)
+    void theNewTermIsFarAboveAllOthersAndARepeatedPlanKeepsItsGeneration(@ForAll long seed) {
+        World world = new World(seed);
+        long generation = world.plan().generation();
+
+        for (NodeSurvey survey : world.surveys.values()) {
+            assertThat(survey.getReplicasList())
+                    .allMatch(it -> RecoveryPlan.termOf(generation) - it.getTerm() > RecoveryPlan.TERM_GAP);
+        }
+        world.surveys.replaceAll((nodeId, survey) ->
+                survey.toBuilder().setPreparedGeneration(generation).build());
+        assertThat(world.plan().generation()).isEqualTo(generation);
+
+        if (world.plan().survivors().size() > 1) {
+            world.surveys.remove(world.plan().survivors().first());
+            assertThat(RecoveryPlan.termOf(world.plan().generation())).isGreaterThan(RecoveryPlan.termOf(generation));
+        }
+    }
+
+    @Property(tries = 500)
+    void aGroupWithAMajorityKeepsItsIntactVotersAndNoReplicaIsDeletedBeforeItsStepIsDone(@ForAll long seed) {
+        World world = new World(seed);
+
+        world.recover();
+
+        assertThat(world.image().nodes().keySet()).noneMatch(world.lost::contains);
+        assertThat(world.image().membership().departed()).isEmpty();
+        world.replicas().forEach((id, assigned) -> {
+            assertThat(assigned).noneMatch(world.lost::contains);
+            world.image()
+                    .membership()
+                    .reassignment(id)
+                    .filter(step -> step.phase() == Reassignment.Phase.SHRINKING)
+                    .ifPresent(step -> assertThat(assigned)
+                            .containsExactlyInAnyOrderElementsOf(
+                                    world.intactOf(id).keySet()));
+        });
+        assertThat(MetadataReplay.imageOf(NodeSurvey.newBuilder()
+                        .setImage(MetadataReplay.encode(world.image()))
+                        .build()))
+                .isEqualTo(world.image());
+    }
+
+    @Property(tries = 300)
+    void partitionsGetAsManyReplicasBackAsThereAreNodes(@ForAll long seed) {
+        World world = new World(seed);
+        world.recover();
+
+        List<Integer> returning = new ArrayList<>(world.lost);
+        while (true) {
+            world.finish();
+            int nodes = world.image().nodes().size();
+            for (RegisteredTopic topic : world.image().topics().values()) {
+                assertThat(topic.partitions())
+                        .allSatisfy(partition -> assertThat(partition.replicas())
+                                .hasSize(Math.min(nodes, topic.replicationFactor()))
+                                .isSubsetOf(world.image().nodes().keySet()));
+            }
+            if (returning.isEmpty()) {
+                return;
+            }
+            int nodeId = returning.remove(0);
+            Command registration = MetadataFixture.registration(nodeId, new UUID(1, nodeId), 9400, 9500 + nodeId);
+            world.metadata.accept(registration);
+            world.metadata.accept(Commands.metadataReplicaRemoved(nodeId));
+        }
+    }
+
+    @Property(tries = 300)
+    void producerIdsAreNotReusedAndNoTransactionThatMayHaveLostSomethingCommits(@ForAll long seed) {
+        World world = new World(seed);
+        long before = world.image().nextProducerId();
+
+        world.recover();
+
+        Transaction transaction = world.metadata.state.transactions().find("tx").orElseThrow();
+        boolean affected = world.metadataLost() || !world.hasMajority(world.inTransaction);
+        assertThat(transaction.phase())
+                .isEqualTo(affected ? Transaction.Phase.PREPARE_ABORT : Transaction.Phase.ONGOING);
+        if (world.metadataLost()) {
+            assertThat(world.image().nextProducerId()).isGreaterThan(before + Integer.MAX_VALUE);
+            assertThat(RecoveryRules.firstProducerIdSinceRecovery(world.image()))
+                    .isEqualTo(world.image().nextProducerId());
+            world.transact(TransactionChanges.finished("tx", 1, Set.of(world.inTransaction), false));
+            // The lost entries may have given any epoch of producer 17 to somebody.
+            assertThat(world.transact(TransactionChanges.begin("tx", 60_000, 99, -1, (short) -1, 0)))
+                    .isEqualTo(new TransactionReply.Begun(99, (short) 0));
+        }
+    }
+
+    @Property(tries = 200)
+    void aDuplicateOfTheCommandChangesNothing(@ForAll long seed) {
+        World world = new World(seed);
+        Assume.that(!world.metadataLost());
+        Command command = world.plan().command(0);
+        world.recover();
+
+        assertThat(world.metadata.refuse(command).code()).isEqualTo(ErrorCode.CHANGE_IN_PROGRESS);
+    }
+}

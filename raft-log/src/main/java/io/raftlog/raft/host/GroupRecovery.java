@@ -1,0 +1,125 @@
+package io.raftlog.raft.host;
+
+import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.GroupQuarantinedException;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.ReplicaPosition;
+import io.raftlog.raft.ReplicaState;
+import io.raftlog.raft.election.ElectionTrigger;
+import io.raftlog.raft.ratis.Bytes;
+import io.raftlog.raft.transport.PeerIds;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+
+/**
+ * The operations on local replicas with which a cluster recovers from a lost majority. They work without a quorum.
+ *
+ * <p>Thread-safe.
+ */
+public final class GroupRecovery {
+
+    private final RaftServer server;
+    private final ElectionTrigger elections;
+    private final GroupLifecycle lifecycle;
+
+    GroupRecovery(RaftServer server, ElectionTrigger elections, GroupLifecycle lifecycle) {
+        this.server = server;
+        this.elections = elections;
+        this.lifecycle = lifecycle;
+    }
+
+    /** Returns the state of the local replica; empty if the group is not open on this node. */
+    public Optional<ReplicaState> state(UUID groupId) {
+        try {
+            RaftServer.Division division = server.getDivision(RaftGroupId.valueOf(groupId));
+            if (!division.getInfo().isAlive()) {
+                return Optional.empty();
+            }
+            return Optional.of(new ReplicaState(
+                    division.getInfo().getCurrentTerm(),
+                    division.getInfo().isLeader(),
+                    elections.position(groupId).map(ReplicaPosition::last).orElse(EntryPosition.NONE),
+                    nodeIds(division.getRaftConf().getCurrentPeers()),
+                    nodeIds(division.getRaftConf().getPreviousPeers())));
+        } catch (IOException | IllegalStateException notOpen) {
+            return Optional.empty();
+        }
+    }
+
+    private static Set<Integer> nodeIds(Collection<RaftPeer> peers) {
+        return peers.stream().map(peer -> PeerIds.nodeId(peer.getId())).collect(Collectors.toSet());
+    }
+
+    /**
+     * Returns the commands after {@code index} in the local Raft log, committed or not.
+     *
+     * @throws IOException if the group is not open, or some of these entries are purged or truncated meanwhile
+     */
+    public List<ByteBuffer> commandsAfter(UUID groupId, long index) throws IOException {
+        RaftLog log = server.getDivision(RaftGroupId.valueOf(groupId)).getRaftLog();
+        List<ByteBuffer> commands = new ArrayList<>();
+        for (long next = index + 1, end = log.getNextIndex(); next < end; next++) {
+            LogEntryProto entry = log.get(next);
+            if (entry == null) {
+                throw new IOException("entry " + next + " is no longer in the Raft log of group " + groupId);
+            }
+            if (entry.hasStateMachineLogEntry()) {
+                commands.add(Bytes.buffer(entry.getStateMachineLogEntry().getLogData()));
+            }
+        }
+        return commands;
+    }
+
+    /**
+     * Durably makes the local replica the only voter of its group, and leaves the group closed. When it is opened again,
+     * it elects itself and commits its whole log. Entries that only other replicas have are lost. A missing replica is
+     * created empty. Does nothing if the replica was taken over in this term before, so a caller can repeat the call
+     * after a crash.
+     *
+     * @param term must be higher than any term that a replica of the group has used
+     * @param commands are appended atomically with the new configuration, and so applied before any later proposal
+     * @throws GroupQuarantinedException if the replica's files cannot be trusted
+     */
+    public void takeOver(UUID groupId, RaftMember self, long term, List<ByteBuffer> commands) throws IOException {
+        boolean done = state(groupId)
+                .filter(state -> state.last().term() > term
+                        || (state.last().term() == term && state.voters().equals(Set.of(self.nodeId()))))
+                .isPresent();
+        if (done) {
+            return;
+        }
+        List<LogEntryProto> entries = new ArrayList<>();
+        for (ByteBuffer command : commands) {
+            entries.add(LogEntryProto.newBuilder()
+                    .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
+                            .setClientId(ClientId.randomId().toByteString())
+                            .setLogData(Bytes.share(command)))
+                    .build());
+        }
+        entries.add(LogEntryProto.newBuilder()
+                .setConfigurationEntry(RaftConfigurationProto.newBuilder()
+                        .addPeers(PeerIds.peer(self).getRaftPeerProto()))
+                .build());
+        lifecycle.append(groupId, term, entries);
+    }
+
+    /** Closes a group and durably quarantines it, so that it is rebuilt. Does nothing if it is quarantined already. */
+    public void quarantine(UUID groupId, String reason) throws IOException {
+        lifecycle.quarantine(groupId, reason);
+    }
+}

@@ -1,0 +1,202 @@
+package io.raftlog.tools.cli.cluster;
+
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.GroupLag;
+import io.raftlog.client.admin.GroupListing;
+import io.raftlog.client.admin.OffsetReset;
+import io.raftlog.client.admin.PlacementDescription;
+import io.raftlog.client.admin.RecoveryReport;
+import io.raftlog.client.admin.ReplicaMove;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.tools.Units;
+import io.raftlog.tools.cli.command.ChangingSubcommand;
+import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.cli.output.Table;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "recover",
+        description = {
+            "Continue after a majority is lost for good. Shows what may be lost; --apply does it.",
+            "",
+            "The metadata and each partition that has lost its majority continue with their most up-to-date replica."
+                    + " Acknowledged records that only the lost nodes had are lost, and these nodes can never return"
+                    + " with their data. Start all nodes that still have their data first."
+        })
+final class ClusterRecover extends ChangingSubcommand {
+
+    private static final long POLL_INTERVAL_MS = 200;
+
+    @Option(
+            names = "--lost",
+            paramLabel = "NODE",
+            split = ",",
+            description = "The nodes that are lost for good, as the plan lists them.")
+    Set<Integer> lost = Set.of();
+
+    @Option(names = "--apply", description = "Recover now. This cannot be undone.")
+    boolean apply;
+
+    @Option(
+            names = "--wait-for",
+            paramLabel = "DURATION",
+            description = "How long to wait for the recovery; it continues after that. Default: 10m.")
+    Duration waitTimeout = Duration.ofMinutes(10);
+
+    private String clusterId = "";
+
+    @Override
+    protected String clusterId() {
+        return clusterId;
+    }
+
+    @Override
+    protected ExitCode run() throws Exception {
+        RecoveryReport plan = RaftlogClient.recover(clientConfig(), lost, ChangeMode.DRY_RUN);
+        clusterId = plan.clusterId();
+        if (!apply) {
+            String nodes = plan.lostNodes().isEmpty() ? "" : " --lost " + MovingSubcommand.nodes(plan.lostNodes());
+            output().print(
+                            plan,
+                            it -> lines(
+                                    "plan (nothing changed yet)",
+                                    it,
+                                    "apply:  raftlog cluster recover" + nodes + " --apply"));
+            return ExitCode.OK;
+        }
+        confirm(
+                Units.plural(plan.partitions().size(), "partition")
+                        + (plan.metadataNode().isPresent() ? " and the metadata" : "")
+                        + " may lose acknowledged writes.",
+                clusterId);
+        RecoveryReport applied = RaftlogClient.recover(clientConfig().withClusterId(clusterId), lost, ChangeMode.APPLY);
+        // Print the report before waiting, because it cannot be computed again.
+        output().print(
+                        applied,
+                        it -> lines(
+                                "recovering",
+                                it,
+                                "partitions get their replicas back as soon as there are enough nodes"));
+        long deadline = System.nanoTime() + waitTimeout.toNanos();
+        until(deadline, () -> isDone(applied, await(admin().placement().describe())));
+        until(deadline, () -> rewindGroups(applied));
+        say("recovered: the cluster accepts records. Next:  raftlog cluster health");
+        return ExitCode.OK;
+    }
+
+    private static List<String> lines(String heading, RecoveryReport plan, String next) {
+        List<String> lines = new ArrayList<>();
+        lines.add(heading + "   nodes left: " + MovingSubcommand.nodes(plan.survivors()) + "   nodes lost: "
+                + (plan.lostNodes().isEmpty() ? "none" : MovingSubcommand.nodes(plan.lostNodes())));
+        if (plan.metadataNode().isPresent()) {
+            lines.add("metadata: kept as node " + plan.metadataNode().getAsInt()
+                    + " has it; later changes of topics and committed offsets may be lost");
+            lines.add("transactions: all open ones are aborted, and all transactional producers are fenced");
+        } else {
+            lines.add("metadata: has its majority, nothing is lost");
+            lines.add("transactions: open ones that include these partitions are aborted");
+        }
+        Table table = new Table("PARTITION", "ON NODE", "END OFFSET", "MAY BE LOST");
+        for (RecoveryReport.Partition partition : plan.partitions()) {
+            String loss = partition.empty()
+                    ? "ALL records: no replica is left"
+                    : "records from offset " + partition.endOffset() + " on";
+            String deleted = partition.quarantined().isEmpty()
+                    ? ""
+                    : "; quarantined files are deleted on nodes " + MovingSubcommand.nodes(partition.quarantined());
+            table.row(partition.partition(), partition.nodeId(), partition.endOffset(), loss + deleted);
+        }
+        if (!plan.partitions().isEmpty()) {
+            lines.addAll(table.lines());
+        }
+        lines.add("partitions that have their majority and lose nothing: "
+                + (plan.partitionCount() - plan.partitions().size()));
+        plan.unknownReplicas()
+                .forEach(
+                        directory -> lines.add("lost, because the metadata does not know it: partitions/" + directory));
+        lines.add(next);
+        return lines;
+    }
+
+    /** Nodes restart during a recovery, so failures are retried until the deadline. */
+    private void until(long deadlineNanos, Callable<Boolean> done) throws Exception {
+        String failure = "";
+        while (System.nanoTime() - deadlineNanos < 0) {
+            try {
+                if (done.call()) {
+                    return;
+                }
+            } catch (RaftlogException | ExecutionException e) {
+                failure = "; the last failure was: " + e.getMessage();
+            }
+            Thread.sleep(POLL_INTERVAL_MS);
+        }
+        throw CommandFailure.of(
+                ErrorCode.TIMED_OUT,
+                "the recovery has begun, but is not complete after " + waitTimeout.toSeconds() + " s" + failure,
+                "see its progress:  raftlog cluster health",
+                "then compare committed offsets with the end offsets above:  raftlog group lag");
+    }
+
+    private boolean isDone(RecoveryReport plan, PlacementDescription placement) throws Exception {
+        // A node that has not restarted yet still describes the cluster as it was, so the leaders are checked too.
+        if (placement.moves().stream().anyMatch(move -> move.phase() == ReplicaMove.Phase.RECOVERING)) {
+            return false;
+        }
+        var cluster = await(admin().describeCluster());
+        Set<TopicPartition> writable = HealthView.writable(cluster);
+        return cluster.metadataLeader().isPresent()
+                && HealthView.ready(cluster).containsAll(plan.survivors())
+                && plan.partitions().stream().allMatch(partition -> writable.contains(partition.partition()));
+    }
+
+    /**
+     * Moves committed offsets that lie beyond the kept records back to their end. Otherwise a group would skip the new
+     * records that get these offsets.
+     */
+    private boolean rewindGroups(RecoveryReport plan) throws Exception {
+        Map<TopicPartition, Long> ends = plan.partitions().stream()
+                .collect(Collectors.toMap(RecoveryReport.Partition::partition, RecoveryReport.Partition::endOffset));
+        for (GroupListing group : await(admin().listGroups())) {
+            for (GroupLag.Partition lag :
+                    await(admin().groupLag(group.groupId())).partitions()) {
+                long end = ends.getOrDefault(lag.partition(), Long.MAX_VALUE);
+                if (lag.committed().orElse(0) > end) {
+                    rewind(group, lag.partition(), lag.committed().getAsLong(), end);
+                }
+            }
+        }
+        return true;
+    }
+
+    private void rewind(GroupListing group, TopicPartition partition, long committed, long end) throws Exception {
+        String what =
+                "group " + Names.escaped(group.groupId()) + " had committed offset " + committed + " of " + partition;
+        if (group.members() > 0) {
+            say(what + ", and may skip new records. Stop its members, then:  raftlog group reset-offsets "
+                    + Names.shellWord(group.groupId()) + " --topic " + partition.topic() + ":"
+                    + partition.partition() + " --to " + end + " --apply");
+            return;
+        }
+        await(admin().resetOffsets(
+                        group.groupId(),
+                        new OffsetReset.Scope(Map.of(partition.topic(), Set.of(partition.partition()))),
+                        new OffsetReset.Target.Offset(end),
+                        ChangeMode.APPLY));
+        say(what + "; it continues at " + end);
+    }
+}
