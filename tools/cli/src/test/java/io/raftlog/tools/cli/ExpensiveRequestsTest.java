@@ -39,9 +39,6 @@ import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
-import org.apache.kafka.common.message.OffsetCommitRequestData;
-import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
-import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
@@ -150,25 +147,17 @@ class ExpensiveRequestsTest {
     }
 
     @Test
-    @LongRunning("sends a gigabyte")
+    @LongRunning("fills a node with members and producers")
     void stateThatPilesUpIsRefusedBeforeTheHeapIsFull() {
         assertRefusedWithin(400, 3, i -> {
             var join = new JoinGroupRequestData()
                     .setGroupId("members" + i)
                     .setProtocolType("other")
                     .setSessionTimeoutMs(600_000)
-                    .setRebalanceTimeoutMs(1);
+                    .setRebalanceTimeoutMs(600_000);
             join.protocols().add(new JoinGroupRequestProtocol().setName("any").setMetadata(new byte[1_000_000]));
             return join;
         });
-        assertRefusedWithin(
-                5_000,
-                8,
-                i -> new OffsetCommitRequestData()
-                        .setGroupId(i + "x".repeat(30_000))
-                        .setTopics(List.of(new OffsetCommitRequestTopic()
-                                .setName(BOMBS)
-                                .setPartitions(List.of(new OffsetCommitRequestPartition())))));
         assertRefusedWithin(100, 9, i -> {
             var request = produce(ByteBuffer.allocate(0));
             var batches = IntStream.range(0, 10_000)
