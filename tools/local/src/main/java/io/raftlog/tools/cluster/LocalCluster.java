@@ -245,6 +245,7 @@ public final class LocalCluster implements AutoCloseable {
      * that this call started are stopped again. The exception then names the node and the reason, and includes the end
      * of the node's log.
      *
+     * @param timeout how long the nodes may make no progress. A slow start may take much longer
      * @param progress called for each node that becomes ready
      */
     public void start(Duration timeout, Consumer<NodeReady> progress) {
@@ -314,7 +315,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Stops all nodes gracefully, at the same time. Kills those that do not stop in time. */
+    /** Stops all nodes gracefully, at the same time. Kills those that are stuck. */
     public List<StopOutcome> stop() {
         try (ClusterDirectory.Lock lock = lock()) {
             return stopNodes(directory.state().nodes());

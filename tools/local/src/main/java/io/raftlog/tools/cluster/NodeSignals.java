@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Stops, pauses and resumes node processes, and waits for each signal to take effect.
  *
- * @param stopTimeout how long a process may take to stop gracefully
+ * @param stopTimeout how long a process may make no progress while it stops gracefully
  */
 record NodeSignals(Duration stopTimeout) {
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
@@ -48,7 +48,7 @@ record NodeSignals(Duration stopTimeout) {
         send("CONT", process);
     }
 
-    /** Stops all of these processes gracefully, at the same time. Kills those that do not stop in time. */
+    /** Stops all of these processes gracefully, at the same time. Kills those that are stuck. */
     List<StopOutcome> stop(List<Optional<ProcessIdentity>> processes) {
         List<Optional<ProcessIdentity>> running = processes.stream()
                 .map(process -> process.filter(ProcessIdentity::isAlive))
@@ -64,11 +64,15 @@ record NodeSignals(Duration stopTimeout) {
     }
 
     private StopOutcome awaitExit(ProcessIdentity process) {
-        if (await(() -> !process.isAlive(), stopTimeout)) {
-            return StopOutcome.STOPPED;
+        var timeout = new ProgressTimeout(stopTimeout);
+        while (process.isAlive()) {
+            if (timeout.hasExpired(0, process.cpuTime(), System.nanoTime())) {
+                tryKill(process);
+                return StopOutcome.KILLED;
+            }
+            sleep(POLL_INTERVAL_MS);
         }
-        tryKill(process);
-        return StopOutcome.KILLED;
+        return StopOutcome.STOPPED;
     }
 
     /** Sends a signal to the process. Does nothing if the process has exited, even if its pid has been reused. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -33,6 +34,13 @@ public record ProcessIdentity(long pid, String startMark) {
     /** Returns whether this process still exists. A paused process counts as alive. */
     public boolean isAlive() {
         return of(pid).filter(this::equals).isPresent();
+    }
+
+    /** The CPU time that the process has used; zero if it has exited, or the system does not tell. */
+    Duration cpuTime() {
+        return ProcessHandle.of(pid)
+                .flatMap(handle -> handle.info().totalCpuDuration())
+                .orElse(Duration.ZERO);
     }
 
     /** Whether the process was stopped by a signal, as by {@code raftlog local pause}. */

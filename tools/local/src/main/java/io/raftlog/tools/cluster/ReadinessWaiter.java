@@ -5,9 +5,16 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.protocol.ErrorCode;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -17,8 +24,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits until nodes that were just started report that they are ready. If a process ends, or is not ready in time, the
- * exception contains the node's error message and the end of its log.
+ * Waits until nodes that were just started report that they are ready. If a process ends or is stuck, the exception
+ * contains the node's error message and the end of its log.
+ *
+ * <p>A node's milestones are that it listens, that it responds, each replica that it opens, and that it is ready. Before
+ * it listens, it loads classes and recovers its logs, and only its CPU use shows progress. The progress of one node
+ * extends the wait for all, because they wait for each other.
  *
  * <p>Confined to one thread.
  */
@@ -26,11 +37,16 @@ final class ReadinessWaiter {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
     private static final long POLL_INTERVAL_MS = 50;
     private static final int LOG_LINES = 20;
+    private static final int CHECKS_PER_TIMEOUT = 10;
+    private static final int LISTENS = 1;
+    private static final int RESPONDS = 2;
 
     private final ClusterDirectory directory;
     private final String clusterId;
     private final List<ClusterState.Member> pending;
     private final long startNanos = System.nanoTime();
+    /** The number of milestones that each node has reached, by node id. */
+    private final Map<Integer, Integer> milestones = new HashMap<>();
 
     ReadinessWaiter(ClusterDirectory directory, String clusterId, List<ClusterState.Member> started) {
         this.directory = directory;
@@ -41,10 +57,13 @@ final class ReadinessWaiter {
     /**
      * Waits until all nodes are ready.
      *
+     * @param timeout how long the nodes may make no progress
      * @throws LocalClusterException if one of the nodes does not become ready
      */
     void await(Duration timeout, Consumer<LocalCluster.NodeReady> progress) {
         @Nullable RaftlogClient client = null;
+        var stall = new ProgressTimeout(timeout);
+        long nextCheckNanos = startNanos;
         try {
             while (!pending.isEmpty()) {
                 client = client == null ? tryConnect() : client;
@@ -53,7 +72,10 @@ final class ReadinessWaiter {
                 }
                 failIfExited();
                 if (!pending.isEmpty()) {
-                    failIfTimedOut(timeout);
+                    if (System.nanoTime() - nextCheckNanos >= 0) {
+                        failIfStuck(stall, timeout);
+                        nextCheckNanos = System.nanoTime() + timeout.toNanos() / CHECKS_PER_TIMEOUT;
+                    }
                     NodeSignals.sleep(POLL_INTERVAL_MS);
                 }
             }
@@ -66,8 +88,10 @@ final class ReadinessWaiter {
 
     private void pollAll(RaftlogClient client, Consumer<LocalCluster.NodeReady> progress) {
         for (ClusterState.Member node : List.copyOf(pending)) {
-            Optional<NodeStatus> status = fetchStatus(client, node).filter(NodeStatus::ready);
-            if (status.isPresent()) {
+            Optional<NodeStatus> status = fetchStatus(client, node);
+            status.ifPresent(known -> reached(node, RESPONDS + known.replicas().size()));
+            if (status.filter(NodeStatus::ready).isPresent()) {
+                reached(node, milestonesOf(node) + 1);
                 pending.remove(node);
                 Duration after = Duration.ofNanos(System.nanoTime() - startNanos);
                 boolean leads = status.get().metadataLeader().orElse(0) == node.id();
@@ -111,10 +135,45 @@ final class ReadinessWaiter {
         }
     }
 
-    private void failIfTimedOut(Duration timeout) {
-        if (System.nanoTime() - startNanos > timeout.toNanos()) {
-            ClusterState.Member node = pending.get(0);
-            throw failure(ErrorCode.TIMED_OUT, node, "was not ready after " + timeout.toSeconds() + " s");
+    private void failIfStuck(ProgressTimeout stall, Duration timeout) {
+        Duration cpu = Duration.ZERO;
+        for (ClusterState.Member node : pending) {
+            if (milestonesOf(node) < LISTENS) {
+                if (listens(node)) {
+                    reached(node, LISTENS);
+                } else {
+                    cpu = cpu.plus(node.process().map(ProcessIdentity::cpuTime).orElse(Duration.ZERO));
+                }
+            }
+        }
+        long now = System.nanoTime();
+        if (stall.hasExpired(
+                milestones.values().stream().mapToLong(count -> count).sum(), cpu, now)) {
+            // The node that is furthest behind is the one that the others wait for.
+            throw failure(
+                    ErrorCode.TIMED_OUT,
+                    Collections.min(pending, Comparator.comparingInt(this::milestonesOf)),
+                    "was not ready after " + Duration.ofNanos(now - startNanos).toSeconds()
+                            + " s, and has made no progress for " + timeout.toSeconds() + " s");
+        }
+    }
+
+    private int milestonesOf(ClusterState.Member node) {
+        return milestones.getOrDefault(node.id(), 0);
+    }
+
+    private void reached(ClusterState.Member node, int milestone) {
+        milestones.merge(node.id(), milestone, Math::max);
+    }
+
+    private static boolean listens(ClusterState.Member node) {
+        try (Socket socket = new Socket()) {
+            socket.connect(
+                    new InetSocketAddress(node.address().host(), node.address().port()),
+                    (int) REQUEST_TIMEOUT.toMillis());
+            return true;
+        } catch (IOException notYet) {
+            return false;
         }
     }
 

@@ -16,7 +16,12 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "start",
-        description = "Start a cluster on this machine, or its stopped nodes. Returns when every node is ready.")
+        description = {
+            "Start a cluster on this machine, or its stopped nodes. Returns when every node is ready.",
+            "",
+            "It waits as long as the nodes make progress. After a minute without progress, or a longer --timeout, it"
+                    + " stops the nodes that it started."
+        })
 final class LocalStart extends LocalSubcommand {
     @Option(names = "--nodes", paramLabel = "N", description = "Nodes of a new cluster, 1 to 5. Default: 3.")
     @Nullable
