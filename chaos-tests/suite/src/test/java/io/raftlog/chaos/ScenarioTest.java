@@ -50,6 +50,8 @@ class ScenarioTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
+    private WorkloadPlan usual = WorkloadPlan.of("scenario", SEED);
+
     @Test
     void leadersAreKilledThenPausedThenCutOff() throws Exception {
         assertValid(fault(FaultKind.KILL, 1), fault(FaultKind.PAUSE, 5), fault(FaultKind.CUT, 6));
@@ -70,6 +72,14 @@ class ScenarioTest {
     @Test
     void leadersAreCutOffBothWaysThenOneWayThenTheirLinksFlap() throws Exception {
         assertValid(fault(FaultKind.CUT, 6), fault(FaultKind.ONE_WAY, 6), fault(FaultKind.FLAP, 6));
+    }
+
+    @LongRunning("about two minutes")
+    @Test
+    void theMetadataLeaderIsStarvedAndANodeIsKilledWhileTopicsComeAndGo() throws Exception {
+        usual = usual.withChurn();
+
+        assertValid(fault(FaultKind.STARVE, FaultTarget.METADATA_LEADER, 35), fault(FaultKind.KILL, 2));
     }
 
     @LongRunning("about a minute")
@@ -170,7 +180,6 @@ class ScenarioTest {
         try (Testbed testbed = testbedOf.apply(cluster)) {
             cluster.start();
             ClientLibrary clients = clientsOf.apply(cluster);
-            WorkloadPlan usual = WorkloadPlan.of("scenario", SEED);
             WorkloadPlan workload = clients instanceof KafkaLibrary ? usual.withRate(KAFKA_SENDS_PER_SECOND) : usual;
             VerifyPlan plan = VerifyPlan.scenario(workload, WORK, List.of(faults), report);
 

@@ -18,6 +18,8 @@ public enum FaultKind {
     KILL("kill"),
     /** Suspends a process for a while: {@code kill -STOP}, then {@code kill -CONT}. */
     PAUSE("pause"),
+    /** Lets a process run for only a tenth to a quarter of the time. */
+    STARVE("starve"),
     /** Restarts a node gracefully. */
     RESTART("restart"),
     /** Restarts all nodes gracefully, one at a time. */

@@ -6,6 +6,7 @@ import io.raftlog.fault.disk.LoopDisk;
 import io.raftlog.fault.disk.NodeDisks;
 import io.raftlog.fault.disk.SystemCallFault;
 import io.raftlog.fault.net.NodeCables;
+import io.raftlog.fault.system.DutyCycle;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
@@ -41,6 +42,7 @@ public final class Testbed implements AutoCloseable {
     private volatile Optional<Path> otherVersion = Optional.empty();
     private volatile NodeClocks clocks = NodeClocks.NONE;
     private final Map<Integer, SystemCallFault> callFaults = new ConcurrentHashMap<>();
+    private final Map<Integer, DutyCycle> throttles = new ConcurrentHashMap<>();
 
     private Testbed(LocalCluster cluster, ProxiedNetwork network, NodeDisks disks, NodeCables cables) {
         this.cluster = cluster;
@@ -186,6 +188,19 @@ public final class Testbed implements AutoCloseable {
         }
     }
 
+    /** Lets the node's process run and stop in turn, until {@link #removeThrottle}. */
+    void throttle(int node, Duration running, Duration stopped) {
+        removeThrottle(node);
+        node(node).pid().ifPresent(pid -> throttles.put(node, DutyCycle.start(pid, running, stopped)));
+    }
+
+    void removeThrottle(int node) {
+        DutyCycle throttle = throttles.remove(node);
+        if (throttle != null) {
+            throttle.close();
+        }
+    }
+
     /** Makes each rolling restart switch the nodes between this version and the given distribution. */
     public void setOtherVersion(Path distribution) {
         otherVersion = Optional.of(distribution);
@@ -207,6 +222,7 @@ public final class Testbed implements AutoCloseable {
         network.healAll();
         cables.plugAll();
         clocks.reset();
+        nodes().forEach(this::removeThrottle);
         nodes().forEach(this::removeSyscallFault);
         disks.all().forEach(LoopDisk::empty);
         cluster.resumeAll();
@@ -247,6 +263,7 @@ public final class Testbed implements AutoCloseable {
         try (network;
                 cables;
                 disks) {
+            nodes().forEach(this::removeThrottle);
             nodes().forEach(this::removeSyscallFault);
             ending.run();
         }

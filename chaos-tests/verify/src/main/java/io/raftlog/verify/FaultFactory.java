@@ -21,6 +21,7 @@ import io.raftlog.fault.Restart;
 import io.raftlog.fault.RollingRestart;
 import io.raftlog.fault.SlowDisk;
 import io.raftlog.fault.SlowLink;
+import io.raftlog.fault.Starvation;
 import io.raftlog.fault.WipedNode;
 import io.raftlog.tools.proxy.Passage;
 import java.time.Duration;
@@ -34,6 +35,9 @@ import java.util.Random;
 final class FaultFactory {
     private static final int MAX_DELAY_MS = 300;
     private static final int MAX_FLAP_MS = 1_200;
+    private static final int MIN_CPU_PERCENT = 10;
+    private static final int MAX_CPU_PERCENT = 25;
+    private static final int MAX_CPU_PERIOD_MS = 1_000;
     private static final int MAX_FSYNC_DELAY_MS = 300;
     /** The largest clock jump: one year, which exceeds the default retention time. */
     private static final int MAX_JUMP_SECONDS = 365 * 24 * 60 * 60;
@@ -48,6 +52,9 @@ final class FaultFactory {
         return switch (kind) {
             case KILL -> new Kill(node);
             case PAUSE -> new Pause(node);
+            case STARVE ->
+                new Starvation(
+                        node, random.nextInt(MIN_CPU_PERCENT, MAX_CPU_PERCENT + 1), millis(random, MAX_CPU_PERIOD_MS));
             case RESTART -> new Restart(node);
             case ROLLING -> new RollingRestart(beginningWith(node, nodes));
             case CUT -> new NetworkPartition(node, Blocked.BOTH, passage(random));

@@ -23,6 +23,9 @@ public final class FaultSchedule implements Iterator<PlannedFault> {
     private static final int MAX_PAUSE_MS = 1_500;
     private static final int MIN_HOLD_MS = 1_000;
     private static final int MAX_HOLD_MS = 6_000;
+    /** Starvation lasts this many times longer than other faults, because queues need time to build up. */
+    private static final int STARVATION_FACTOR = 6;
+
     private static final int OVERLAP_ONE_IN = 3;
     private static final int MAX_LONGER_MS = 3_000;
     private static final List<FaultTarget> TARGETS = List.of(
@@ -52,12 +55,14 @@ public final class FaultSchedule implements Iterator<PlannedFault> {
             round.addAll(kinds);
             Collections.shuffle(round, random);
         }
+        FaultKind kind = round.remove(round.size() - 1);
         PlannedFault planned = new PlannedFault(
-                round.remove(round.size() - 1),
+                kind,
                 TARGETS.get(random.nextInt(TARGETS.size())),
                 random.nextInt(MAX_ACKS),
                 Duration.ofMillis(random.nextInt(MAX_PAUSE_MS)),
-                Duration.ofMillis(MIN_HOLD_MS + random.nextInt(MAX_HOLD_MS - MIN_HOLD_MS)),
+                Duration.ofMillis(MIN_HOLD_MS + random.nextInt(MAX_HOLD_MS - MIN_HOLD_MS))
+                        .multipliedBy(kind == FaultKind.STARVE ? STARVATION_FACTOR : 1),
                 random.nextLong());
         return random.nextInt(OVERLAP_ONE_IN) == 0
                 ? overlap(planned).map(planned::overlappedBy).orElse(planned)

@@ -92,6 +92,7 @@ final class Injection {
                         .allMatch(node -> testbed.cluster().node(node).state() == NodeState.STOPPED);
             case KILL,
                     PAUSE,
+                    STARVE,
                     RESTART,
                     ROLLING,
                     UNPLUG,

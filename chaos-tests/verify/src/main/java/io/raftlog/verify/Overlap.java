@@ -15,6 +15,7 @@ import static io.raftlog.fault.FaultKind.RESET;
 import static io.raftlog.fault.FaultKind.RESTART;
 import static io.raftlog.fault.FaultKind.SLOW;
 import static io.raftlog.fault.FaultKind.SLOW_DISK;
+import static io.raftlog.fault.FaultKind.STARVE;
 import static io.raftlog.fault.FaultKind.TRUNCATE;
 import static io.raftlog.fault.FaultKind.UNPLUG;
 import static io.raftlog.fault.FaultKind.WIPE;
@@ -69,6 +70,8 @@ public record Overlap(FaultKind kind, Duration after, Duration longer, boolean o
             possible.addAll(ISOLATING);
             possible.addAll(STOPPING);
             possible.addAll(EnumSet.of(PAUSE, RESTART, SLOW, RESET, HALF_CLOSE, FSYNC, SLOW_DISK));
+        } else if (first == STARVE) {
+            possible.addAll(EnumSet.of(SLOW, RESET));
         } else if (first == SLOW_DISK) {
             possible.addAll(ISOLATING);
             possible.add(SLOW);

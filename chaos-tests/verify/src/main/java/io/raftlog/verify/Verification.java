@@ -106,7 +106,7 @@ public final class Verification {
         ReplicaComparison replicas;
         try (HistoryRecorder recorder = HistoryRecorder.create(report.history())) {
             Journal journal = new Journal(recorder, counters);
-            try (Workload workload = new Workload(clients, plan.workload(), journal)) {
+            try (Workload workload = new Workload(clients, testbed.map(Testbed::cluster), plan.workload(), journal)) {
                 faults = runWorkload(workload, journal);
                 finalReadCounts = restartAndRead(workload, journal);
             }

@@ -2,10 +2,12 @@ package io.raftlog.verify;
 
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.tools.cluster.LocalCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -35,7 +37,8 @@ final class Workload implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
     private final Queue<String> unexpectedFailures = new ConcurrentLinkedQueue<>();
 
-    Workload(ClientLibrary library, WorkloadPlan plan, Journal journal) {
+    /** @param cluster empty for an external cluster */
+    Workload(ClientLibrary library, Optional<LocalCluster> cluster, WorkloadPlan plan, Journal journal) {
         counters = journal.counters();
         rate = plan.rate();
         for (int lane = 1; lane <= plan.lanes(); lane++) {
@@ -54,6 +57,9 @@ final class Workload implements AutoCloseable {
         }
         stageStarts.add(clients.size());
         clients.addAll(library.ownWorkloads(plan, journal, stop));
+        if (plan.churn()) {
+            clients.add(new ChurnWorkload(cluster.orElseThrow(), plan, journal, stop));
+        }
         for (WorkloadClient client : clients) {
             Thread thread = DaemonThreads.create("verify-" + client.name(), () -> runUntilStopped(client));
             threads.add(thread);

@@ -13,6 +13,7 @@ import java.util.List;
  * @param members the number of members of the consumer group
  * @param copiers the number of group members that copy the topic in transactions. The same number of standalone
  *     transactional producers runs too, if the client library supports them
+ * @param churn whether other topics are created and deleted all the time; only a local cluster supports it
  * @param seed the seed for keys, sizes and the moments at which clients are replaced
  */
 public record WorkloadPlan(
@@ -24,6 +25,7 @@ public record WorkloadPlan(
         int pollers,
         int members,
         int copiers,
+        boolean churn,
         long seed) {
     public WorkloadPlan {
         if (partitions < 1
@@ -45,7 +47,7 @@ public record WorkloadPlan(
     /** Returns the plan for the output topic of the transactions, and for the group that copies records to it. */
     WorkloadPlan copies() {
         return new WorkloadPlan(
-                topic + "-copies", partitions, replicationFactor, lanes, rate, pollers, members, 0, seed);
+                topic + "-copies", partitions, replicationFactor, lanes, rate, pollers, members, 0, churn, seed);
     }
 
     /** Returns whether a transactional id belongs to one of this run's producers. */
@@ -70,20 +72,25 @@ public record WorkloadPlan(
 
     /** A small workload with every kind of client. */
     public static WorkloadPlan of(String topic, long seed) {
-        return new WorkloadPlan(topic, 3, 3, 4, 400, 2, 2, 2, seed);
+        return new WorkloadPlan(topic, 3, 3, 4, 400, 2, 2, 2, false, seed);
     }
 
     public WorkloadPlan withRate(double sendsPerSecond) {
         return new WorkloadPlan(
-                topic, partitions, replicationFactor, lanes, sendsPerSecond, pollers, members, copiers, seed);
+                topic, partitions, replicationFactor, lanes, sendsPerSecond, pollers, members, copiers, churn, seed);
     }
 
     public WorkloadPlan withReplicationFactor(int replicas) {
-        return new WorkloadPlan(topic, partitions, replicas, lanes, rate, pollers, members, copiers, seed);
+        return new WorkloadPlan(topic, partitions, replicas, lanes, rate, pollers, members, copiers, churn, seed);
+    }
+
+    public WorkloadPlan withChurn() {
+        return new WorkloadPlan(
+                topic, partitions, replicationFactor, lanes, rate, pollers, members, copiers, true, seed);
     }
 
     /** A copy of this plan without transactions, which cluster level 1 does not support. */
     public WorkloadPlan withoutTransactions() {
-        return new WorkloadPlan(topic, partitions, replicationFactor, lanes, rate, pollers, members, 0, seed);
+        return new WorkloadPlan(topic, partitions, replicationFactor, lanes, rate, pollers, members, 0, churn, seed);
     }
 }

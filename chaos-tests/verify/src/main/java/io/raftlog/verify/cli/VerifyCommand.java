@@ -21,7 +21,6 @@ import io.raftlog.verify.kafka.KafkaLibrary;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -49,6 +49,9 @@ import picocli.CommandLine.Option;
         subcommands = {VerifyHistory.class})
 public final class VerifyCommand extends Subcommand {
     private static final String ALL = "all";
+    /** Selects a workload that runs all the time, unlike the faults, which take turns. */
+    private static final String CHURN = "churn";
+
     private static final String DEFAULT_FAULTS = "kill,pause,restart,cut,one-way,slow,flap";
     private static final int MIN_NODES = 3;
     private static final int MAX_NODES = 5;
@@ -77,11 +80,13 @@ public final class VerifyCommand extends Subcommand {
     @Option(
             names = "--faults",
             paramLabel = "KIND,..",
-            description = "The faults to inject: kill, pause, restart, rolling, cut, one-way, slow, flap, reset,"
-                    + " half-close, bit-rot, truncate, wipe; fsync and slow-disk (need strace);"
-                    + " disk-full, power and unplug (need root on Linux); clock (needs a C compiler);"
-                    + " move (needs four nodes); or all, or none."
-                    + " Default: " + DEFAULT_FAULTS + ".")
+            description =
+                    "The faults to inject: kill, pause, starve, restart, rolling, cut, one-way, slow, flap, reset,"
+                            + " half-close, bit-rot, truncate, wipe; fsync and slow-disk (need strace);"
+                            + " disk-full, power and unplug (need root on Linux); clock (needs a C compiler);"
+                            + " move (needs four nodes); churn (creates and deletes topics during the whole run);"
+                            + " or all, or none."
+                            + " Default: " + DEFAULT_FAULTS + ".")
     @Nullable
     String faults;
 
@@ -161,10 +166,14 @@ public final class VerifyCommand extends Subcommand {
     }
 
     private VerifyResult verifyLocalCluster(long runSeed, Path folder) throws IOException, InterruptedException {
-        Set<FaultKind> kinds =
-                upgradeFrom == null ? kinds(faults == null ? DEFAULT_FAULTS : faults) : Set.of(FaultKind.ROLLING);
+        List<String> labels = Stream.of((faults == null ? DEFAULT_FAULTS : faults).split(","))
+                .map(String::strip)
+                .toList();
+        Set<FaultKind> kinds = upgradeFrom == null ? kinds(labels) : Set.of(FaultKind.ROLLING);
+        boolean churn = labels.contains(ALL) || labels.contains(CHURN);
         say("starting " + nodes() + " nodes · seed " + runSeed + " · faults "
-                + kinds.stream().map(FaultKind::label).collect(Collectors.joining(",")));
+                + Stream.concat(kinds.stream().map(FaultKind::label), churn ? Stream.of(CHURN) : Stream.empty())
+                        .collect(Collectors.joining(",")));
         TestbedFactory factory = new TestbedFactory(
                 nodes(),
                 kinds,
@@ -175,7 +184,8 @@ public final class VerifyCommand extends Subcommand {
         TemporaryResource<Testbed> testbed = factory.start();
         boolean passed = false;
         try {
-            WorkloadPlan workload = workload("verify", runSeed);
+            WorkloadPlan usual = workload("verify", runSeed);
+            WorkloadPlan workload = churn ? usual.withChurn() : usual;
             VerifyPlan plan = upgradeFrom == null
                     ? VerifyPlan.random(workload, nodes(), duration, kinds, folder, commandLine(runSeed))
                     : VerifyPlan.upgrade(workload.withoutTransactions(), duration, folder, commandLine(runSeed));
@@ -250,17 +260,18 @@ public final class VerifyCommand extends Subcommand {
         }
     }
 
-    private Set<FaultKind> kinds(String text) {
+    private static Set<FaultKind> kinds(List<String> labels) {
         Set<FaultKind> kinds = EnumSet.noneOf(FaultKind.class);
         try {
-            for (String label : text.equals("none") ? new String[0] : text.split(",")) {
-                kinds.addAll(
-                        label.equals(ALL)
-                                ? Arrays.asList(FaultKind.values())
-                                : List.of(FaultKind.parse(label.strip())));
+            for (String label : labels.equals(List.of("none")) ? List.<String>of() : labels) {
+                if (label.equals(ALL)) {
+                    kinds.addAll(EnumSet.allOf(FaultKind.class));
+                } else if (!label.equals(CHURN)) {
+                    kinds.add(FaultKind.parse(label));
+                }
             }
         } catch (IllegalArgumentException e) {
-            throw CommandFailure.usage(String.valueOf(e.getMessage()), "or " + ALL + ", or none");
+            throw CommandFailure.usage(String.valueOf(e.getMessage()), "or " + CHURN + ", or " + ALL + ", or none");
         }
         return kinds;
     }
