@@ -29,7 +29,7 @@ class ReplicaCapacityTest {
     void theConfiguredLimitCapsTheCapacityThatIsLogged() {
         assertThat(of(MANY, MANY, LARGE).atMost(1_000).replicas()).isEqualTo(1_000);
         assertThat(of(MANY, MANY, LARGE).atMost(1_000).limit()).contains("max.replicas");
-        assertThat(of(1_960, MANY, LARGE).atMost(1_000).replicas()).isEqualTo(300);
+        assertThat(of(1_960, MANY, LARGE).atMost(1_000)).isEqualTo(of(1_960, MANY, LARGE));
     }
 
     @Test
