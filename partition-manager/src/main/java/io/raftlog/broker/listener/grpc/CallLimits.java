@@ -49,6 +49,12 @@ final class CallLimits {
     /** The size of a socket read while memory is scarce. The rest of a read is decoded even after a pause. */
     private static final int SCARCE_READ_BYTES = 8 << 10;
 
+    /** A connection that starts this many calls ends its turn on the event loop, so that a flood delays others little. */
+    private static final int CALLS_PER_TURN = 16;
+
+    /** The size of the next socket read after such a turn. */
+    private static final int FLOOD_READ_BYTES = 2 << 10;
+
     /** Passes a call to gRPC, which asks for its tracer while it handles the call's headers. */
     private static final ThreadLocal<@Nullable CallBudget> STARTING = new ThreadLocal<>();
 
@@ -92,14 +98,29 @@ final class CallLimits {
         private @Nullable Http2Connection http2;
         private @Nullable Lease awaited;
         private long writtenSinceFlush;
+        private int callsInTurn;
+        private boolean flooding;
 
         Connection(Channel channel, Slot slot) {
             this.channel = channel;
             this.slot = slot;
             this.backlog = budgets.responses().lease(slot.address(), this::abort);
             channel.config()
-                    .setRecvByteBufAllocator(new LimitedReads(
-                            () -> budgets.requests().isScarce() ? SCARCE_READ_BYTES : Integer.MAX_VALUE));
+                    .setRecvByteBufAllocator(new LimitedReads(this::maxReadBytes, () -> callsInTurn >= CALLS_PER_TURN));
+        }
+
+        private int maxReadBytes() {
+            if (flooding) {
+                return FLOOD_READ_BYTES;
+            }
+            return budgets.requests().isScarce() ? SCARCE_READ_BYTES : Integer.MAX_VALUE;
+        }
+
+        @Override
+        public void channelReadComplete(ChannelHandlerContext context) {
+            flooding = callsInTurn >= CALLS_PER_TURN;
+            callsInTurn = 0;
+            context.fireChannelReadComplete();
         }
 
         private void abort() {
@@ -124,6 +145,7 @@ final class CallLimits {
         }
 
         private void start(int stream, boolean streaming) throws Http2Exception {
+            callsInTurn++;
             if (calls.containsKey(stream)) {
                 throw Http2Exception.streamError(stream, Http2Error.PROTOCOL_ERROR, "a request has no trailers");
             }

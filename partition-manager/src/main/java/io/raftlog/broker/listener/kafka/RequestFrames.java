@@ -78,7 +78,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        context.channel().config().setRecvByteBufAllocator(new LimitedReads(this::maxReadBytes));
+        context.channel().config().setRecvByteBufAllocator(new LimitedReads(this::maxReadBytes, () -> false));
     }
 
     /** Bytes that are read but cannot be granted stay in {@link #input}, where no budget counts them. */

@@ -3,6 +3,7 @@ package io.raftlog.broker.listener.network;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
 /** Netty's default receive buffers, with an upper limit that the connection sets before each socket read. */
@@ -11,10 +12,16 @@ public final class LimitedReads extends AdaptiveRecvByteBufAllocator {
     private static final int READS_PER_TURN = 16;
 
     private final IntSupplier maxBytes;
+    private final BooleanSupplier yields;
 
-    /** @param maxBytes called on the connection's event loop */
-    public LimitedReads(IntSupplier maxBytes) {
+    /**
+     * Both suppliers are called on the connection's event loop.
+     *
+     * @param yields whether the connection's turn on the event loop ends after the current read
+     */
+    public LimitedReads(IntSupplier maxBytes, BooleanSupplier yields) {
         this.maxBytes = maxBytes;
+        this.yields = yields;
         maxMessagesPerRead(READS_PER_TURN);
     }
 
@@ -25,6 +32,11 @@ public final class LimitedReads extends AdaptiveRecvByteBufAllocator {
             @Override
             public ByteBuf allocate(ByteBufAllocator allocator) {
                 return allocator.ioBuffer(Math.min(guess(), maxBytes.getAsInt()));
+            }
+
+            @Override
+            public boolean continueReading() {
+                return super.continueReading() && !yields.getAsBoolean();
             }
         };
     }
