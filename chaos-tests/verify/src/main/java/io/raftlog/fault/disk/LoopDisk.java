@@ -27,7 +27,8 @@ public final class LoopDisk implements AutoCloseable {
                 fcntl.ioctl(fd, 0x8004587D, struct.pack('I', 2))
             """;
 
-    private static final List<String> PROGRAMS = List.of("mkfs.ext4", "mount", "umount", "fallocate", "python3");
+    private static final List<String> PROGRAMS =
+            List.of("mkfs.ext4", "mount", "umount", "losetup", "fallocate", "python3");
     /**
      * The last bytes of free space are filled with small writes, because the file system may need some of them for
      * metadata.
@@ -38,6 +39,7 @@ public final class LoopDisk implements AutoCloseable {
     private final Path mountPoint;
     private boolean mounted;
     private boolean closed;
+    private boolean shutDown;
 
     LoopDisk(Path image, Path mountPoint) {
         this.image = image;
@@ -118,8 +120,22 @@ public final class LoopDisk implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException(mountPoint + " is closed");
         }
+        if (shutDown && !SystemTool.run("losetup", "-j", image.toString()).isBlank()) {
+            replaceImageByCopy();
+        }
         SystemTool.run("mount", "-o", "loop,commit=300", image.toString(), mountPoint.toString());
         mounted = true;
+        shutDown = false;
+    }
+
+    /**
+     * A mount namespace that another process has created keeps its own copy of the mount, and with it the file system
+     * that was shut down. Mounting the same image would return that file system, on which every access fails.
+     */
+    private void replaceImageByCopy() {
+        String copy = image + ".copy";
+        SystemTool.run("cp", "--sparse=always", image.toString(), copy);
+        SystemTool.run("mv", copy, image.toString());
     }
 
     /** Unmounts the disk; no file on it may be open. */
@@ -135,6 +151,7 @@ public final class LoopDisk implements AutoCloseable {
         List<String> command = new ArrayList<>(List.of("python3", "-c", SHUTDOWN_SCRIPT));
         disks.forEach(disk -> command.add(disk.mountPoint.toString()));
         SystemTool.run(command);
+        disks.forEach(disk -> disk.shutDown = true);
     }
 
     /** The free space in bytes. */
