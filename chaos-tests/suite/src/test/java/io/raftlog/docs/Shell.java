@@ -9,7 +9,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs shell commands in a folder in which {@code ./raftlog} starts the current build. */
 final class Shell {
-    private static final long DEADLINE_SECONDS = 120;
+    /** A command hangs if it prints nothing for this long. Its total duration depends on the machine's load. */
+    private static final long IDLE_TIMEOUT_SECONDS = 120;
 
     private final Path folder;
 
@@ -29,10 +30,14 @@ final class Shell {
                 .redirectOutput(printed.toFile());
         builder.environment().keySet().removeIf(name -> name.startsWith("RAFTLOG_"));
         Process process = builder.start();
-        if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)) {
-            process.descendants().forEach(ProcessHandle::destroy);
-            process.destroy();
-            throw new AssertionError(line + " timed out; its output so far:\n" + Files.readString(printed));
+        long printedBytes = 0;
+        while (!process.waitFor(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            if (Files.size(printed) == printedBytes) {
+                process.descendants().forEach(ProcessHandle::destroy);
+                process.destroy();
+                throw new AssertionError(line + " timed out; its output so far:\n" + Files.readString(printed));
+            }
+            printedBytes = Files.size(printed);
         }
         return Files.readString(printed);
     }
