@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +55,23 @@ class NodeLogEncoderTest {
                 .contains("stops");
         assertThat(encode(CALLERS, Level.INFO, "again", null, 100_000))
                 .contains("dropped " + dropped + " INFO", "again");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"text", "json"})
+    void groupsAreNamedInMessagesAndExceptions(String format) {
+        start(format);
+        UUID group = new UUID(7, 0x0A55_0000_0002L);
+        GroupNames.LOG.setMetadataGroup(group);
+
+        String text = encode(
+                "org.apache.ratis.Server",
+                Level.WARN,
+                "n1@group-0A5500000002 failed",
+                new IllegalStateException("group " + group + " is closed"),
+                0);
+
+        assertThat(text).contains("n1@metadata failed", "group metadata is closed");
     }
 
     private void start(String format) {
