@@ -124,6 +124,7 @@ class ArchitectureRules {
                 .resideOutsideOfPackages(
                         "io.raftlog.broker.group.hosted..",
                         "io.raftlog.broker.listener.kafka..",
+                        "io.raftlog.fault.hostile..",
                         "io.raftlog.tools.bench.kafka..",
                         "io.raftlog.verify.kafka..")
                 .and()
@@ -155,6 +156,7 @@ class ArchitectureRules {
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.broker.listener.network..",
                         "io.raftlog.client.routing..",
+                        "io.raftlog.fault.hostile..",
                         "io.raftlog.protocol.v1..")
                 .should()
                 .dependOnClassesThat()

@@ -145,6 +145,12 @@ class ScenarioTest {
                 fault(FaultKind.CLOCK, 4));
     }
 
+    @LongRunning("about two minutes")
+    @Test
+    void theMetadataLeaderHasHostileCallers() throws Exception {
+        assertValid(fault(FaultKind.HOSTILE, FaultTarget.METADATA_LEADER, 0));
+    }
+
     private static void assumeAvailable(FaultKind... kinds) {
         for (FaultKind kind : kinds) {
             assumeTrue(kind.unavailable().isEmpty(), () -> kind.label() + ": " + kind.unavailable());

@@ -36,6 +36,8 @@ public enum FaultKind {
     RESET("reset"),
     /** Closes connections in one direction and leaves them open in the other. */
     HALF_CLOSE("half-close"),
+    /** Sends hostile input to all ports of a node. */
+    HOSTILE("hostile"),
     /** Disconnects a node from the network, including its clients. */
     UNPLUG("unplug", Requirement.CABLES),
     /** Flips a bit in a log file while the node is down. */

@@ -10,6 +10,7 @@ import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.FlappingLink;
 import io.raftlog.fault.FullDisk;
 import io.raftlog.fault.HalfClosedConnections;
+import io.raftlog.fault.HostileCallers;
 import io.raftlog.fault.Kill;
 import io.raftlog.fault.MovingReplica;
 import io.raftlog.fault.NetworkPartition;
@@ -66,6 +67,7 @@ final class FaultFactory {
             case UNPLUG -> new PulledCable(node);
             case RESET -> new BrokenConnections(node);
             case HALF_CLOSE -> new HalfClosedConnections(node);
+            case HOSTILE -> new HostileCallers(node, seed);
             case BIT_ROT -> new DamagedFile(node, Damage.FLIPPED_BIT, random.nextLong());
             case TRUNCATE -> new DamagedFile(node, Damage.TRUNCATION, random.nextLong());
             case WIPE -> new WipedNode(node);

@@ -95,6 +95,7 @@ final class Injection {
                     STARVE,
                     RESTART,
                     ROLLING,
+                    HOSTILE,
                     UNPLUG,
                     BIT_ROT,
                     TRUNCATE,

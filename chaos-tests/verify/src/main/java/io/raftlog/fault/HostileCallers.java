@@ -1,0 +1,42 @@
+package io.raftlog.fault;
+
+import io.raftlog.fault.hostile.Attack;
+import io.raftlog.fault.hostile.Victim;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+
+/**
+ * Runs every {@link Attack} against a node, in an order that the seed determines. The injection fails if the node stops
+ * serving another client.
+ */
+public record HostileCallers(int node, long seed) implements NodeFault {
+    @Override
+    public FaultKind kind() {
+        return FaultKind.HOSTILE;
+    }
+
+    @Override
+    public boolean lasts() {
+        return false;
+    }
+
+    @Override
+    public void inject(Testbed testbed) {
+        var random = new Random(seed);
+        List<Attack> attacks = new ArrayList<>(List.of(Attack.values()));
+        Collections.shuffle(attacks, random);
+        try (Victim victim = Victim.of(testbed.cluster(), node, Victim.PARTITIONS)) {
+            attacks.forEach(attack -> victim.endure(attack, random));
+        }
+    }
+
+    @Override
+    public void heal(Testbed testbed) {}
+
+    @Override
+    public String description() {
+        return "hostile callers on all ports of node " + node;
+    }
+}

@@ -1,0 +1,330 @@
+package io.raftlog.fault.hostile;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.grpc.CallOptions;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.v1.BrokerGrpc;
+import io.raftlog.protocol.v1.ClusterGrpc;
+import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GroupHeartbeatRequest;
+import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.OwnedPartitions;
+import io.raftlog.protocol.v1.Subscription;
+import io.raftlog.record.RecordBatch;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.ObjectOutputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.ByteUtils;
+
+/**
+ * The kinds of hostile callers. The sizes are chosen for a node with 384 MiB of heap.
+ *
+ * <p>Immutable.
+ */
+public enum Attack {
+    /** Short regular expressions that compile to huge programs, in every request that takes a pattern. */
+    PATTERNS(Attack::patterns),
+    /** Millions of empty tagged fields in a request header. */
+    TAGGED_FIELDS(Attack::taggedFields),
+    /** Lists with millions of entries, plain and compressed, and lists that repeat a name with a large answer. */
+    HUGE_LISTS(Attack::hugeLists),
+    /** Small batches that decompress to the maximum size, in every codec, and concurrent searches by time in them. */
+    DECOMPRESSION_BOMBS(Attack::decompressionBombs),
+    /** Batches with the id of another producer, and with a payload that its codec cannot read. */
+    FORGED_BATCHES(Attack::forgedBatches),
+    /** A client id that contains a line of a log. */
+    FORGED_LOG_LINES(Attack::forgedLogLines),
+    /** Proposals, appends and votes from a stranger, and from a caller that poses as another node. */
+    FORGED_RAFT_FRAMES(Attack::forgedRaftFrames),
+    /** Large requests that never end, on all ports at once. */
+    STALLED_REQUESTS(Attack::stalledRequests),
+    /** Requests whose responses are never read. */
+    UNREAD_RESPONSES(Attack::unreadResponses),
+    /** More connections than a port admits, on all ports at once. */
+    IDLE_CONNECTIONS(Attack::idleConnections),
+    /** HTTP requests that end after their first byte, or within their headers. */
+    SLOW_HTTP(Attack::slowHttp),
+    /** Floods of HTTP/2 frames that cost the caller less than the node. */
+    HTTP2_FLOODS(Attack::http2Floods),
+    /** Random bytes, impossible lengths and serialized Java objects, also behind a valid beginning. */
+    NOISE(Attack::noise);
+
+    /** The line that {@link #FORGED_LOG_LINES} tries to write to a node's log. */
+    public static final String FORGED_LINE = "2026-01-01T00:00:00.000Z ERROR [main] i.r.b.Node: forged line";
+
+    private static final String GROUP = "hostile";
+    private static final int MIB = 1 << 20;
+    /** The number of concurrent copies of an expensive request. It exceeds the request threads of a small node. */
+    private static final int CONCURRENCY = 8;
+
+    private interface Launcher {
+        void launch(Target target, Attacker attacker, Random random) throws IOException;
+    }
+
+    @SuppressWarnings("ImmutableEnumChecker") // A reference to a static method has no state.
+    private final Launcher launcher;
+
+    Attack(Launcher launcher) {
+        this.launcher = launcher;
+    }
+
+    void launch(Target target, Attacker attacker, Random random) throws IOException {
+        launcher.launch(target, attacker, random);
+    }
+
+    private static void patterns(Target target, Attacker attacker, Random random) throws IOException {
+        for (String pattern : List.of(
+                "((a{1000}){1000}){1000}",
+                "(((a{1,99}){1,99}){1,99}){1,99}",
+                "(a{999})".repeat(3_000),
+                "(".repeat(10_000) + ")".repeat(10_000))) {
+            var list = new ListTransactionsRequestData().setTransactionalIdPattern(pattern);
+            attacker.request(target.kafka(), 1, KafkaFrames.request(list, 2));
+            var join = new ConsumerGroupHeartbeatRequestData()
+                    .setGroupId(GROUP)
+                    .setMemberId("member")
+                    .setRebalanceTimeoutMs(1_000)
+                    .setTopicPartitions(List.of())
+                    .setSubscribedTopicRegex(pattern);
+            attacker.request(target.kafka(), 1, KafkaFrames.request(join, 1));
+            var heartbeat = GroupHeartbeatRequest.newBuilder()
+                    .setGroupId(GROUP)
+                    .setMemberId(ByteStrings.of(new UUID(random.nextLong(), random.nextLong())))
+                    .setRebalanceTimeoutMs(1_000)
+                    .setOwned(OwnedPartitions.getDefaultInstance())
+                    .setSubscription(Subscription.newBuilder().setPattern(pattern))
+                    .build();
+            attacker.call(
+                    target.grpc(), GroupsGrpc.getGroupHeartbeatMethod(), heartbeat.toByteArray(), CallOptions.DEFAULT);
+        }
+    }
+
+    private static void taggedFields(Target target, Attacker attacker, Random random) throws IOException {
+        for (int fields : List.of(4_000_000, 8_000_000, 15_000_000)) {
+            ByteBuffer request = ByteBuffer.allocate(32 + 2 * fields);
+            request.putInt(request.capacity() - Integer.BYTES)
+                    .putShort(ApiKeys.API_VERSIONS.id)
+                    .putShort((short) 3)
+                    .putInt(1)
+                    .putShort((short) 0);
+            // The rest of the array is zeros, and two zeros are an empty field.
+            ByteUtils.writeUnsignedVarint(fields, request);
+            attacker.request(target.kafka(), 1, request.array());
+        }
+    }
+
+    private static void hugeLists(Target target, Attacker attacker, Random random) throws IOException {
+        byte[] emptyEntries = new byte[16_000_000];
+        for (int at = 0; at < emptyEntries.length; at += 2) {
+            emptyEntries[at] = 0x0a; // Field 1, followed by the length 0.
+        }
+        for (CallOptions options : List.of(CallOptions.DEFAULT, CallOptions.DEFAULT.withCompression("gzip"))) {
+            attacker.call(target.grpc(), BrokerGrpc.getListOffsetsMethod(), emptyEntries, options);
+        }
+        var topics = GetMetadataRequest.newBuilder().addAllTopics(Collections.nCopies(60_000, target.topic()));
+        attacker.call(
+                target.grpc(),
+                ClusterGrpc.getGetMetadataMethod(),
+                topics.build().toByteArray(),
+                CallOptions.DEFAULT);
+        attacker.request(target.kafka(), 1, metadata(target.topic(), 60_000));
+        attacker.request(target.kafka(), 1, metadata("", 8_000_000));
+        attacker.request(target.kafka(), 1, listOffsets(target, -1, 1_000_000));
+    }
+
+    private static byte[] metadata(String topic, int times) {
+        var topics = Collections.nCopies(times, new MetadataRequestTopic().setName(topic));
+        return KafkaFrames.request(new MetadataRequestData().setTopics(topics), 1);
+    }
+
+    private static byte[] listOffsets(Target target, long timestamp, int times) {
+        var partition =
+                new ListOffsetsPartition().setPartitionIndex(target.partition()).setTimestamp(timestamp);
+        var topic = new ListOffsetsTopic().setName(target.topic()).setPartitions(Collections.nCopies(times, partition));
+        return KafkaFrames.request(new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(topic)), 1);
+    }
+
+    private static void decompressionBombs(Target target, Attacker attacker, Random random) throws IOException {
+        byte[] zeros = new byte[RecordBatch.MAX_UNCOMPRESSED_BYTES - 64];
+        for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
+            long timestamp = System.currentTimeMillis();
+            var bomb = MemoryRecords.withRecords(Compression.of(codec).build(), new SimpleRecord(timestamp, zeros));
+            attacker.request(target.kafka(), CONCURRENCY, produce(target, bomb));
+            attacker.awaitAnswers();
+            attacker.request(target.kafka(), 1, listOffsets(target, timestamp, CONCURRENCY));
+            attacker.request(target.kafka(), CONCURRENCY, listOffsets(target, timestamp, 1));
+        }
+    }
+
+    private static byte[] produce(Target target, MemoryRecords batch) {
+        return KafkaFrames.produce(target.topic(), target.partition(), batch);
+    }
+
+    private static void forgedBatches(Target target, Attacker attacker, Random random) throws IOException {
+        var record = new SimpleRecord(System.currentTimeMillis(), randomBytes(random, 100));
+        ByteBuffer garbage =
+                MemoryRecords.withRecords(Compression.gzip().build(), record).buffer();
+        ByteBuffer sealed = RecordBatch.of(garbage.put(RecordBatch.HEADER_BYTES, randomBytes(random, 50)))
+                .writtenBy(1, (short) 0, 0);
+        for (MemoryRecords batch : List.of(
+                MemoryRecords.readableRecords(sealed),
+                MemoryRecords.withIdempotentRecords(Compression.NONE, 1, (short) 0, 0, record),
+                MemoryRecords.withTransactionalRecords(Compression.NONE, 1, (short) 0, 1, record))) {
+            attacker.request(target.kafka(), 1, produce(target, batch));
+        }
+    }
+
+    private static void forgedLogLines(Target target, Attacker attacker, Random random) throws IOException {
+        var join = new JoinGroupRequestData()
+                .setGroupId(GROUP + "-classic")
+                .setProtocolType("consumer")
+                .setSessionTimeoutMs(6_000)
+                .setRebalanceTimeoutMs(1_000);
+        join.protocols().add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("range"));
+        attacker.request(target.kafka(), 1, KafkaFrames.framed(KafkaFrames.unframed(join, 4, "x\n" + FORGED_LINE)));
+    }
+
+    private static void forgedRaftFrames(Target target, Attacker attacker, Random random) throws IOException {
+        UUID metadata = RaftFrames.metadataGroup(target.clusterId());
+        UUID partition = new PartitionId(target.topicId(), target.partition()).asUuid();
+        for (int sender : senders(target)) {
+            for (UUID group : List.of(metadata, partition)) {
+                for (byte[] frame : List.of(
+                        RaftFrames.propose(group, new byte[] {(byte) 0xff}),
+                        RaftFrames.append(group, sender, target.nodeId(), Long.MAX_VALUE),
+                        RaftFrames.vote(group, sender, target.nodeId(), Long.MAX_VALUE))) {
+                    attacker.request(target.raft(), 1, Bytes.concat(RaftFrames.preamble(), frame));
+                    attacker.request(
+                            target.raft(), 1, Bytes.concat(RaftFrames.open(target.clusterId(), sender), frame));
+                }
+            }
+        }
+    }
+
+    /** Returns the ids that a caller of the Raft port claims: one that no node has, and those of all nodes. */
+    private static int[] senders(Target target) {
+        return IntStream.concat(IntStream.of(99), target.nodes().stream().mapToInt(id -> id))
+                .toArray();
+    }
+
+    private static void stalledRequests(Target target, Attacker attacker, Random random) throws IOException {
+        attacker.stall(target.kafka(), 12, unfinished(32 * MIB, 1_100_000));
+        attacker.stall(target.kafka(), 70, unfinished(1_000_000, 600_000));
+        byte[] call = GrpcFrames.call(1, BrokerGrpc.getProduceMethod(), 16 * MIB, new byte[900_000]);
+        attacker.stall(target.grpc(), 300, Bytes.concat(GrpcFrames.preface(), call));
+        byte[] frame = unfinished(20 * MIB, 16 * MIB);
+        frame[Integer.BYTES] = RaftFrames.APPEND;
+        attacker.stall(target.raft(), 24, Bytes.concat(RaftFrames.preamble(), frame));
+        int peer = target.nodes().stream()
+                .filter(id -> id != target.nodeId())
+                .findFirst()
+                .orElse(target.nodeId());
+        attacker.stall(target.raft(), 24, Bytes.concat(RaftFrames.open(target.clusterId(), peer), frame));
+    }
+
+    /** Returns a length prefix, and fewer bytes than it announces. */
+    private static byte[] unfinished(int announced, int sent) {
+        return Arrays.copyOf(Bytes.int32(announced), Integer.BYTES + sent);
+    }
+
+    private static void unreadResponses(Target target, Attacker attacker, Random random) throws IOException {
+        byte[] metadata = metadata(target.topic(), 1);
+        attacker.stall(target.kafka(), CONCURRENCY, repeated(5_000, i -> metadata));
+        byte[] calls =
+                repeated(1_000, i -> GrpcFrames.call(2 * i + 1, ClusterGrpc.getGetMetadataMethod(), 0, new byte[0]));
+        attacker.stall(target.grpc(), CONCURRENCY, Bytes.concat(GrpcFrames.preface(), calls));
+        attacker.stall(target.http(), CONCURRENCY, ascii("GET /metrics HTTP/1.1\r\nHost: h\r\n\r\n".repeat(20)));
+    }
+
+    private static void idleConnections(Target target, Attacker attacker, Random random) throws IOException {
+        attacker.stall(target.raft(), 300, RaftFrames.preamble());
+        attacker.stall(target.http(), 300, new byte[0]);
+        attacker.stall(target.kafka(), 3_100, new byte[0]);
+        attacker.stall(target.grpc(), 2_100, GrpcFrames.preface());
+    }
+
+    private static void slowHttp(Target target, Attacker attacker, Random random) throws IOException {
+        attacker.stall(target.http(), 32, ascii("G"));
+        attacker.stall(target.http(), 32, ascii("GET /health/live HTTP/1.1\r\nHost: "));
+        attacker.stall(target.http(), 32, ascii("POST /metrics HTTP/1.1\r\nContent-Length: 1000000000\r\n\r\n"));
+    }
+
+    private static void http2Floods(Target target, Attacker attacker, Random random) throws IOException {
+        List<IntFunction<byte[]>> floods = List.of(
+                i -> GrpcFrames.frame(GrpcFrames.PING, 0, 0, new byte[8]),
+                i -> GrpcFrames.frame(GrpcFrames.SETTINGS, 0, 0, new byte[0]),
+                i -> GrpcFrames.headers(2 * i + 1, BrokerGrpc.getProduceMethod()),
+                i -> Bytes.concat(
+                        GrpcFrames.headers(2 * i + 1, BrokerGrpc.getProduceMethod()),
+                        GrpcFrames.frame(GrpcFrames.RST_STREAM, 0, 2 * i + 1, Bytes.int32(8))));
+        for (IntFunction<byte[]> flood : floods) {
+            attacker.stall(target.grpc(), 2, Bytes.concat(GrpcFrames.preface(), repeated(10_000, flood)));
+        }
+    }
+
+    private static void noise(Target target, Attacker attacker, Random random) throws IOException {
+        var object = new ByteArrayOutputStream();
+        try (var out = new ObjectOutputStream(object)) {
+            out.writeObject(random);
+        }
+        for (byte[] noise : List.of(
+                Bytes.int32(0),
+                Bytes.int32(-1),
+                Bytes.int32(Integer.MAX_VALUE),
+                object.toByteArray(),
+                randomBytes(random, 100_000))) {
+            for (NodeAddress port : target.ports()) {
+                attacker.stall(port, 1, noise);
+            }
+            attacker.stall(target.grpc(), 1, Bytes.concat(GrpcFrames.preface(), noise));
+            attacker.stall(target.raft(), 1, Bytes.concat(RaftFrames.preamble(), noise));
+        }
+        for (ApiKeys api : ApiKeys.values()) {
+            byte[] header = Bytes.int32(api.id << Short.SIZE | Math.max(0, api.latestVersion()));
+            // Zeros make a valid rest of the header: the correlation id, an empty client id, and no tagged fields.
+            byte[] request = Bytes.concat(header, new byte[7], randomBytes(random, 100));
+            attacker.stall(target.kafka(), 1, KafkaFrames.framed(request));
+        }
+        for (int sender : senders(target)) {
+            byte[] frames = repeated(RaftFrames.MAX_KIND, kind -> RaftFrames.frame(kind, randomBytes(random, 100)));
+            attacker.stall(target.raft(), 1, Bytes.concat(RaftFrames.open(target.clusterId(), sender), frames));
+        }
+    }
+
+    private static byte[] repeated(int count, IntFunction<byte[]> part) {
+        return Bytes.concat(IntStream.range(0, count).mapToObj(part).toArray(byte[][]::new));
+    }
+
+    private static byte[] randomBytes(Random random, int count) {
+        byte[] bytes = new byte[count];
+        random.nextBytes(bytes);
+        return bytes;
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(US_ASCII);
+    }
+}

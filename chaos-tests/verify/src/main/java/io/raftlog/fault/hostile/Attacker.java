@@ -1,0 +1,169 @@
+package io.raftlog.fault.hostile;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.raftlog.model.NodeAddress;
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.net.BindException;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * The connections of one attack. Writes never block, because a node may stop reading from a connection.
+ *
+ * <p>Confined to one thread.
+ */
+final class Attacker implements Closeable {
+    /** {@link #flush} gives up if the node accepts no bytes for this long. */
+    private static final Duration STALL_TIMEOUT = Duration.ofMillis(500);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
+    private static final int CHUNK_BYTES = 256 << 10;
+    /** On the loopback interface, connections come from this many addresses. The first is also that of other clients. */
+    private static final int SOURCE_ADDRESSES = 3;
+
+    private final List<Connection> connections = new ArrayList<>();
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final List<Future<?>> calls = new ArrayList<>();
+    private final long maxConnections = freeFiles() / 2;
+
+    private static final class Connection {
+        final SocketChannel socket;
+        final ByteBuffer unsent;
+        boolean awaitsAnswer;
+
+        Connection(SocketChannel socket, byte[] bytes, boolean awaitsAnswer) {
+            this.socket = socket;
+            this.unsent = ByteBuffer.wrap(bytes);
+            this.awaitsAnswer = awaitsAnswer;
+        }
+
+        /** Writes and reads what the socket allows. Returns whether any bytes were sent. */
+        boolean advance() {
+            try {
+                int sent = unsent.hasRemaining()
+                        ? socket.write(unsent.slice(unsent.position(), Math.min(unsent.remaining(), CHUNK_BYTES)))
+                        : 0;
+                unsent.position(unsent.position() + sent);
+                awaitsAnswer = awaitsAnswer && socket.read(ByteBuffer.allocate(1)) == 0;
+                return sent > 0;
+            } catch (IOException closedByNode) {
+                unsent.position(unsent.limit());
+                awaitsAnswer = false;
+                return false;
+            }
+        }
+    }
+
+    /** Sends a complete request on each of several new connections. The node must answer or close each. */
+    void request(NodeAddress port, int count, byte[] request) throws IOException {
+        open(port, count, request, true);
+    }
+
+    /** Sends the bytes on each of several new connections, which then stay open and are never read. */
+    void stall(NodeAddress port, int count, byte[] bytes) throws IOException {
+        open(port, count, bytes, false);
+    }
+
+    /** Starts a gRPC call on a new connection. The node must end it, with any status. */
+    void call(NodeAddress port, MethodDescriptor<?, ?> method, byte[] message, CallOptions options) {
+        ManagedChannel channel = NettyChannelBuilder.forAddress(port.host(), port.port())
+                .usePlaintext()
+                .build();
+        channels.add(channel);
+        calls.add(ClientCalls.futureUnaryCall(channel.newCall(GrpcFrames.untyped(method), options), message));
+    }
+
+    private void open(NodeAddress port, int count, byte[] bytes, boolean awaitsAnswer) throws IOException {
+        var address = new InetSocketAddress(port.host(), port.port());
+        for (int i = 0; i < count && connections.size() < maxConnections; i++) {
+            var connection = new Connection(SocketChannel.open(), bytes, awaitsAnswer);
+            connections.add(connection);
+            // A reset leaves no socket in TIME_WAIT, where thousands would use up the ephemeral ports.
+            connection.socket.setOption(StandardSocketOptions.SO_LINGER, 0);
+            if (address.getAddress().isLoopbackAddress()) {
+                bind(connection.socket, i % SOURCE_ADDRESSES);
+            }
+            try {
+                connection.socket.socket().connect(address, (int) Victim.TIMEOUT.toMillis());
+                connection.socket.configureBlocking(false);
+            } catch (SocketException refused) {
+                // The node may refuse an attacker. The bystander finds out whether it refuses everybody.
+                connection.socket.close();
+            }
+            connection.advance();
+        }
+    }
+
+    private static void bind(SocketChannel socket, int source) throws IOException {
+        try {
+            socket.bind(source == 0 ? null : new InetSocketAddress("127.0.0." + (1 + source), 0));
+        } catch (BindException e) {
+            // macOS has only one loopback address.
+            socket.bind(null);
+        }
+    }
+
+    private static long freeFiles() {
+        return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
+                ? system.getMaxFileDescriptorCount() - system.getOpenFileDescriptorCount()
+                : Long.MAX_VALUE;
+    }
+
+    /** Blocks until all bytes are sent, or the node has stopped reading them. */
+    void flush() {
+        long progressNanos = System.nanoTime();
+        while (connections.stream().anyMatch(connection -> connection.unsent.hasRemaining())
+                && System.nanoTime() - progressNanos < STALL_TIMEOUT.toNanos()) {
+            if (advance()) {
+                progressNanos = System.nanoTime();
+            }
+        }
+    }
+
+    /** Blocks until every request and call has an answer or a closed connection. Throws after the timeout. */
+    void awaitAnswers() throws IOException {
+        long deadline = System.nanoTime() + Victim.TIMEOUT.toNanos();
+        while (connections.stream().anyMatch(connection -> connection.awaitsAnswer)
+                || !calls.stream().allMatch(Future::isDone)) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new IOException(
+                        "neither an answer nor a closed connection in " + Victim.TIMEOUT.toSeconds() + " s");
+            }
+            advance();
+        }
+    }
+
+    private boolean advance() {
+        boolean sent = false;
+        for (Connection connection : connections) {
+            sent |= connection.advance();
+        }
+        if (!sent) {
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        }
+        return sent;
+    }
+
+    @Override
+    public void close() throws IOException {
+        channels.forEach(ManagedChannel::shutdownNow);
+        for (Connection connection : connections) {
+            connection.socket.close();
+        }
+    }
+}

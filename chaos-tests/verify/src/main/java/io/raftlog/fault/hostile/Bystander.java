@@ -1,0 +1,146 @@
+package io.raftlog.fault.hostile;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.v1.BrokerGrpc;
+import io.raftlog.protocol.v1.FetchPartition;
+import io.raftlog.protocol.v1.FetchRequest;
+import io.raftlog.protocol.v1.FetchedPartition;
+import io.raftlog.protocol.v1.PartitionId;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/**
+ * A well-behaved client. It uses new connections and never retries, so a refused connection or request is a failure.
+ *
+ * <p>Immutable.
+ */
+public record Bystander(Target target) {
+    private static final int TIMEOUT_MS = (int) Victim.TIMEOUT.toMillis();
+    private static final Duration BACKOFF = Duration.ofMillis(10);
+    private static final byte[] VALUE = "bystander".getBytes(US_ASCII);
+    private static final String HTTP_OK = "HTTP/1.1 200";
+
+    /** Writes a record on the Kafka port, reads it on the gRPC port, and checks liveness on the HTTP port. */
+    public void call() throws IOException {
+        String port = "Kafka";
+        try {
+            long offset = produce();
+            port = "gRPC";
+            fetch(offset);
+            port = "HTTP";
+            checkLiveness();
+        } catch (IOException | StatusRuntimeException e) {
+            throw new IOException("another client was not served on the " + port + " port: " + e, e);
+        }
+    }
+
+    /** Waits until the partition has elected its leader. */
+    public void awaitLeader() throws IOException {
+        long deadline = System.nanoTime() + Victim.TIMEOUT.toNanos();
+        while (true) {
+            try {
+                call();
+                return;
+            } catch (IOException e) {
+                if (System.nanoTime() - deadline > 0) {
+                    throw e;
+                }
+                LockSupport.parkNanos(BACKOFF.toNanos());
+            }
+        }
+    }
+
+    /** Writes a record on the Kafka port, and returns its offset. */
+    public long produce() throws IOException {
+        var batch = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(System.currentTimeMillis(), VALUE));
+        try (Socket socket = send(target.kafka(), KafkaFrames.produce(target.topic(), target.partition(), batch))) {
+            var in = new DataInputStream(socket.getInputStream());
+            byte[] response = new byte[in.readInt() - Integer.BYTES];
+            in.skipNBytes(Integer.BYTES); // The correlation id.
+            in.readFully(response);
+            var partition = new ProduceResponseData(
+                            new ByteBufferAccessor(ByteBuffer.wrap(response)), KafkaFrames.PRODUCE_VERSION)
+                    .responses()
+                    .iterator()
+                    .next()
+                    .partitionResponses()
+                    .get(0);
+            if (partition.errorCode() != Errors.NONE.code()) {
+                throw new IOException(Errors.forCode(partition.errorCode()).name());
+            }
+            return partition.baseOffset();
+        }
+    }
+
+    private void fetch(long offset) throws IOException {
+        FetchRequest request = FetchRequest.newBuilder()
+                .setMaxBytes(1)
+                .setMinBytes(1)
+                .setMaxWaitMs(TIMEOUT_MS)
+                .addPartitions(FetchPartition.newBuilder()
+                        .setPartition(PartitionId.newBuilder()
+                                .setTopicId(ByteStrings.of(target.topicId()))
+                                .setPartition(target.partition()))
+                        .setOffset(offset)
+                        .setMaxBytes(1))
+                .build();
+        ManagedChannel channel = NettyChannelBuilder.forAddress(
+                        target.grpc().host(), target.grpc().port())
+                .usePlaintext()
+                .disableRetry()
+                .build();
+        try {
+            FetchedPartition fetched = BrokerGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                    .fetch(request)
+                    .getPartitions(0);
+            if (fetched.getBatches().isEmpty()) {
+                throw new IOException("no record at offset " + offset + ": "
+                        + fetched.getError().getMessage());
+            }
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private void checkLiveness() throws IOException {
+        try (Socket socket = send(target.http(), "GET /health/live HTTP/1.1\r\nHost: h\r\n\r\n".getBytes(US_ASCII))) {
+            String status = new String(socket.getInputStream().readNBytes(HTTP_OK.length()), US_ASCII);
+            if (!status.equals(HTTP_OK)) {
+                throw new IOException("the response begins with \"" + status + "\"");
+            }
+        }
+    }
+
+    private static Socket send(NodeAddress address, byte[] request) throws IOException {
+        var socket = new Socket();
+        try {
+            socket.connect(new InetSocketAddress(address.host(), address.port()), TIMEOUT_MS);
+            socket.setSoTimeout(TIMEOUT_MS);
+            socket.setSoLinger(true, 0);
+            socket.getOutputStream().write(request);
+            return socket;
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.raftlog.fault.hostile;
+
+import java.util.List;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.utils.Utils;
+
+/** Encodes requests for the Kafka port. */
+public final class KafkaFrames {
+    /** A version that names topics, and whose response header is only the correlation id. */
+    static final short PRODUCE_VERSION = 8;
+
+    private KafkaFrames() {}
+
+    /** Returns a request with its length prefix. */
+    public static byte[] request(ApiMessage body, int version) {
+        return framed(unframed(body, version, "hostile"));
+    }
+
+    /** Returns the header and the body of a request. */
+    public static byte[] unframed(ApiMessage body, int version, String clientId) {
+        var header = new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, clientId, 1);
+        return Utils.toArray(RequestUtils.serialize(header.data(), header.headerVersion(), body, (short) version));
+    }
+
+    /** Adds the length prefix. */
+    public static byte[] framed(byte[] request) {
+        return Bytes.concat(Bytes.int32(request.length), request);
+    }
+
+    /** Returns a Produce request with its length prefix. */
+    public static byte[] produce(String topic, int partition, MemoryRecords batch) {
+        var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs((int) Victim.TIMEOUT.toMillis());
+        request.topicData()
+                .add(new TopicProduceData()
+                        .setName(topic)
+                        .setPartitionData(List.of(
+                                new PartitionProduceData().setIndex(partition).setRecords(batch))));
+        return request(request, PRODUCE_VERSION);
+    }
+}

@@ -1,0 +1,12 @@
+/**
+ * Callers that try to end a node, or to keep it from serving others.
+ *
+ * <pre>
+ * Victim ──► Attack ──► Attacker     the inputs; the connections that send them
+ *       └──► Bystander               the client that must be served meanwhile
+ * </pre>
+ */
+@NullMarked
+package io.raftlog.fault.hostile;
+
+import org.jspecify.annotations.NullMarked;
