@@ -17,6 +17,7 @@
     <module>suite</module>
     <module>kafka</module>
     <module>mutants</module>
+    <module>fuzz</module>
   </modules>
 
   <profiles>

@@ -1,0 +1,188 @@
+package io.raftlog.fuzz;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.common.FileTree;
+import io.raftlog.common.Futures;
+import io.raftlog.fault.hostile.Bytes;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.BrokerGrpc;
+import io.raftlog.protocol.v1.FetchPartition;
+import io.raftlog.protocol.v1.FetchRequest;
+import io.raftlog.protocol.v1.GetNodeStatusRequest;
+import io.raftlog.protocol.v1.GetNodeStatusResponse;
+import io.raftlog.protocol.v1.ReplicaStatus;
+import io.raftlog.raft.InapplicableEntryException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Starts a node on a damaged copy of a data directory. The law: the node serves its replicas or quarantines them, or it
+ * refuses to start and names the file. It halts only at a committed entry that cannot be applied.
+ *
+ * <p>A message is an edit instead of a file's content, because ids and times differ in each run. It has the kind of
+ * file, a byte that selects among the files of that kind, an {@link Edit}, an offset of two bytes, and the new bytes.
+ * Checksums are repaired unless the edit's byte is negative.
+ */
+final class FilesTarget implements FuzzTarget {
+    private static final int EDIT_HEADER_BYTES = 4;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+
+    private enum Edit {
+        OVERWRITE,
+        INSERT,
+        TRUNCATE,
+        DELETE
+    }
+
+    private final NodeConfig config;
+    private final Laws laws;
+    private final Map<Path, byte[]> original;
+    /** The files by their paths without ids and numbers, such as {@code raft/N/current/log_N}. */
+    private final NavigableMap<String, List<Path>> kinds = new TreeMap<>();
+
+    FilesTarget(Path directory, Laws laws) throws Exception {
+        this.laws = laws;
+        this.config = NodeConfig.of(FuzzedNode.settings(directory, 1));
+        this.original = SampleDirectory.create(config, laws);
+        for (Path file : original.keySet()) {
+            String kind =
+                    config.dataDirectory().relativize(file).toString().replaceAll("[0-9a-f-]{36}|[0-9-]*[0-9]", "N");
+            kinds.computeIfAbsent(kind, any -> new ArrayList<>()).add(file);
+        }
+    }
+
+    /** Each seed damages several files, because a start takes much longer than other inputs. */
+    @Override
+    public List<byte[]> seeds() {
+        List<byte[]> edits = kinds.keySet().stream()
+                .map(kind -> Inputs.named(kind, new byte[] {0, 0, 0, 30, 1}))
+                .toList();
+        List<byte[]> seeds = new ArrayList<>();
+        for (int from = 0; from < edits.size(); from += 3) {
+            seeds.add(Inputs.of(edits.subList(from, Math.min(edits.size(), from + 3))));
+        }
+        return seeds;
+    }
+
+    @Override
+    public boolean expectsErrors() {
+        return true;
+    }
+
+    @Override
+    public void run(byte[] input) throws IOException {
+        FileTree.delete(config.dataDirectory());
+        for (Map.Entry<Path, byte[]> file : original.entrySet()) {
+            Files.createDirectories(file.getKey().getParent());
+            Files.write(file.getKey(), file.getValue());
+        }
+        for (byte[] message : Inputs.messages(input)) {
+            edit(Inputs.Named.of(message));
+        }
+        var inapplicable = new CompletableFuture<Throwable>();
+        try (var node = new FuzzedNode(config, (reason, cause) -> {
+            if (!(cause instanceof InapplicableEntryException)) {
+                laws.halt(reason, cause);
+            }
+            inapplicable.complete(cause);
+            throw new Laws.Halted();
+        })) {
+            awaitOutcome(node, inapplicable);
+        } catch (NodeStartException e) {
+            assertThat(e.refusal().message() + e.refusal().hint())
+                    .as(() -> "caused by " + Futures.rootCause(e))
+                    .contains(config.dataDirectory().toString());
+        }
+    }
+
+    private void edit(Inputs.Named message) throws IOException {
+        byte[] body = message.bytes();
+        ByteBuffer header = ByteBuffer.wrap(Arrays.copyOf(body, EDIT_HEADER_BYTES));
+        byte[] patch = Arrays.copyOfRange(body, Math.min(body.length, EDIT_HEADER_BYTES), body.length);
+        List<Path> files = message.in(kinds);
+        Path file = files.get(Math.floorMod(header.get(), files.size()));
+        byte option = header.get();
+        if (!Files.exists(file)) {
+            return;
+        }
+        byte[] before = Files.readAllBytes(file);
+        int at = header.getChar() % (withoutPadding(before) + 1);
+        byte[] head = Arrays.copyOf(before, at);
+        Edit edit = Edit.values()[Math.floorMod(option, Edit.values().length)];
+        if (edit == Edit.DELETE) {
+            Files.delete(file);
+            return;
+        }
+        int resume = edit == Edit.TRUNCATE ? before.length : edit == Edit.INSERT ? at : at + patch.length;
+        byte[] after =
+                Bytes.concat(head, patch, Arrays.copyOfRange(before, Math.min(resume, before.length), before.length));
+        if (option >= 0) {
+            Checksums.ofFile(String.valueOf(file.getFileName()), before, after);
+        }
+        Files.write(file, after);
+    }
+
+    /** Returns the length of a preallocated file's content. */
+    private static int withoutPadding(byte[] file) {
+        int end = file.length;
+        while (end > 0 && file[end - 1] == file[file.length - 1]) {
+            end--;
+        }
+        return end;
+    }
+
+    private static void awaitOutcome(FuzzedNode node, CompletableFuture<Throwable> halted) throws NodeStartException {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FuzzedNode.TIMEOUT_MS);
+        while (!halted.isDone()) {
+            Throwable refused =
+                    node.node().ready().handle((ready, failure) -> failure).getNow(null);
+            if (refused != null && Futures.cause(refused) instanceof NodeStartException e) {
+                throw e;
+            }
+            GetNodeStatusResponse status = node.cluster().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
+            if (status.getReady() && status.getReplicasList().stream().allMatch(ReplicaStatus::getWritable)) {
+                status.getReplicasList().forEach(replica -> fetch(node, replica));
+                return;
+            }
+            if (status.getNoticesList().stream()
+                    .anyMatch(notice -> notice.getCode() == ErrorCode.REPLICA_QUARANTINED.id())) {
+                return;
+            }
+            assertThat(deadline - System.nanoTime())
+                    .as(() -> "the node neither serves nor says why: " + status)
+                    .isPositive();
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        }
+    }
+
+    /** Reads a replica, which uses the indexes and sealed segments that a start does not check. */
+    private static void fetch(FuzzedNode node, ReplicaStatus replica) {
+        for (long offset : List.of(replica.getLogStartOffset(), replica.getHighWatermark() / 2)) {
+            var partition = FetchPartition.newBuilder()
+                    .setPartition(replica.getPartition())
+                    .setOffset(offset)
+                    .setMaxBytes(1_000);
+            BrokerGrpc.newBlockingStub(node.channel())
+                    .withDeadlineAfter(FuzzedNode.TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                    .fetch(FetchRequest.newBuilder()
+                            .setMaxBytes(1_000)
+                            .addPartitions(partition)
+                            .build());
+        }
+    }
+}

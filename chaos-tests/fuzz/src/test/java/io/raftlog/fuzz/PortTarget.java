@@ -1,0 +1,16 @@
+package io.raftlog.fuzz;
+
+/** A target that sends its inputs to a running node. The law: an answer or a closed connection. */
+interface PortTarget extends FuzzTarget {
+    FuzzedNode node();
+
+    @Override
+    default void recover() throws Exception {
+        node().recover();
+    }
+
+    @Override
+    default void close() {
+        node().close();
+    }
+}

@@ -1,0 +1,38 @@
+package io.raftlog.raft.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
+import io.raftlog.fault.hostile.Bytes;
+import io.raftlog.fault.hostile.RaftFrames;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.UUID;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.util.ProtoUtils;
+import org.junit.jupiter.api.Test;
+
+/** A node would refuse frames with an outdated encoding as noise, and the attacks would then pass without effect. */
+class RaftFramesTest {
+    @Test
+    void theTransportReadsForgedFrames() throws IOException {
+        UUID group = RaftFrames.metadataGroup("c");
+        byte[] forged = Bytes.concat(RaftFrames.open("c", 2), RaftFrames.append(group, 2, 1, 7));
+        var in = new DataInputStream(new ByteArrayInputStream(forged));
+
+        Preamble.check(in);
+        Frame handshake = Frame.readFrom(in);
+        Frame frame = Frame.readFrom(in);
+
+        assertThat(handshake.kind()).isEqualTo(FrameKind.IDENTIFY);
+        assertThat(Handshake.read(handshake.bytes())).isEqualTo(new Handshake("c", 2, 0));
+        assertThat(frame.kind()).isEqualTo(FrameKind.APPEND);
+        var append = AppendEntriesRequestProto.parseFrom(frame.bytes());
+        RaftMessages.checkEnvelope(append.getServerRequest(), 2, 1);
+        assertThat(append.getLeaderTerm()).isEqualTo(7);
+        assertThat(ProtoUtils.toRaftGroupId(append.getServerRequest().getRaftGroupId())
+                        .getUuid())
+                .isEqualTo(HostedMetadataGroup.groupIdOf("c"));
+    }
+}

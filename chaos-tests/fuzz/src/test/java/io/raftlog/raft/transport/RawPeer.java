@@ -1,0 +1,45 @@
+package io.raftlog.raft.transport;
+
+import io.raftlog.model.NodeAddress;
+import java.io.Closeable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/** A connection to a Raft port that sends arbitrary payloads with the transport's own classes. */
+public final class RawPeer implements Closeable {
+    private final FrameSocket socket;
+
+    public RawPeer(NodeAddress address) throws IOException {
+        this.socket = FrameSocket.connect(new InetSocketAddress(address.host(), address.port()));
+    }
+
+    /** Returns the names of all kinds of frames. */
+    public static List<String> kinds() {
+        return Arrays.stream(FrameKind.values()).map(FrameKind::name).toList();
+    }
+
+    /** Claims to be a node of the cluster. */
+    public void identify(String clusterId, int nodeId, Duration timeout) throws IOException {
+        call(FrameKind.IDENTIFY, new Handshake(clusterId, nodeId, 0).toPayload(), timeout);
+    }
+
+    /** Sends a frame and waits for the next one, which may report a failure. */
+    public void call(String kind, byte[] payload, Duration timeout) throws IOException {
+        call(FrameKind.valueOf(kind), new Frame.Payload.Bytes(ByteString.copyFrom(payload)), timeout);
+    }
+
+    private void call(FrameKind kind, Frame.Payload payload, Duration timeout) throws IOException {
+        socket.setReadTimeout(timeout);
+        socket.write(new Frame(kind, 1, payload));
+        socket.read();
+    }
+
+    @Override
+    public void close() {
+        socket.close();
+    }
+}
