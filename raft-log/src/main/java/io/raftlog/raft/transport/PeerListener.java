@@ -66,6 +66,12 @@ final class PeerListener implements Closeable {
 
     private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
 
+    /**
+     * A call is abandoned after this many timeouts. Ratis never answers the appends that are in a log's queue when their
+     * group closes, and their leases would exhaust the pool for good.
+     */
+    private static final int ABANDONED_AFTER_TIMEOUTS = 10;
+
     private final ServerSocket listener;
     private final Handshakes handshakes;
     private final NodeBudgets budgets;
@@ -74,6 +80,9 @@ final class PeerListener implements Closeable {
 
     /** The connections that carry a stream instead of calls. */
     private final Set<Socket> streams = ConcurrentHashMap.newKeySet();
+
+    /** The lease of each call in progress, and the time of its start in nanoseconds. */
+    private final Map<Lease, Long> unanswered = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
     private @Nullable Thread acceptor;
@@ -184,7 +193,9 @@ final class PeerListener implements Closeable {
             reply = CompletableFuture.failedFuture(e);
         }
         long call = request.call();
+        unanswered.put(memory, System.nanoTime());
         reply.whenComplete((payload, failure) -> {
+            unanswered.remove(memory);
             memory.release();
             replies.write(
                     failure == null
@@ -207,8 +218,17 @@ final class PeerListener implements Closeable {
         return Frame.ofText(FrameKind.FAILED, call, reason);
     }
 
-    /** Closes connections whose peer has stopped reading, because writing to them blocks shared threads. */
+    /**
+     * Closes connections whose peer has stopped reading, because writing to them blocks shared threads. Also releases
+     * the memory of abandoned calls.
+     */
     void closeStuckFor(long nanos) {
+        unanswered.forEach((memory, startNanos) -> {
+            if (System.nanoTime() - startNanos >= ABANDONED_AFTER_TIMEOUTS * nanos) {
+                unanswered.remove(memory);
+                memory.release();
+            }
+        });
         connections.forEach((socket, replies) -> {
             if (replies.busyNanos() > (streams.contains(socket) ? STREAM_TIMEOUT.toNanos() : nanos)) {
                 LOG.debug(

@@ -140,6 +140,21 @@ class PeerListenerTest {
     }
 
     @Test
+    void aCallThatIsNeverAnsweredDoesNotKeepItsMemory() throws Exception {
+        PeerListener listener = listen((kind, payload) ->
+                kind == FrameKind.APPEND ? new CompletableFuture<>() : CompletableFuture.completedFuture(LARGE));
+        PeerConnection node = node(listener);
+        node.call(FrameKind.APPEND, LARGE);
+        assertThat(node.call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
+
+        listener.closeStuckFor(DEADLINE.toNanos());
+        assertThat(budgets.peerFrames().usedBytes()).isPositive();
+
+        listener.closeStuckFor(0);
+        assertThat(budgets.peerFrames().usedBytes()).isZero();
+    }
+
+    @Test
     void aLargeFrameInPlaceOfTheHandshakeClosesTheConnectionUnread() throws Exception {
         var listener = PeerListener.open(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
