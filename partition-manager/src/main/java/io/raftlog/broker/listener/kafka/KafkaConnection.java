@@ -442,6 +442,17 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         if (context.channel().config().isAutoRead() != mayRead) {
             context.channel().config().setAutoRead(mayRead);
         }
+        // The client has not stalled if this node keeps its next request from arriving.
+        frames.setPinned(!mayRead && awaitsQuorum());
+    }
+
+    /** A bulk request does not count, because it may wait for the memory that the next request holds. */
+    private boolean awaitsQuorum() {
+        InFlight oldest = inFlight.peekFirst();
+        return oldest != null
+                && oldest.received().bulk() == null
+                && oldest.received().context().header.apiKey() == ApiKeys.PRODUCE
+                && !oldest.reply().isDone();
     }
 
     /**

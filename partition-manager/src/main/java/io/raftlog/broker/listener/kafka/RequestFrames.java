@@ -65,6 +65,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     private @Nullable Lease exempt;
 
     private boolean waiting;
+    private boolean pinned;
 
     /**
      * @param maxBytes the size limit of one request; a longer request closes the connection, as in Kafka
@@ -95,6 +96,19 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     /** Whether the decoder waits for memory. The connection must not be read meanwhile. */
     boolean isWaiting() {
         return waiting;
+    }
+
+    /** Sets whether the incomplete request, if there is one, is exempt from eviction. */
+    void setPinned(boolean pin) {
+        if (lease == null || pin == pinned) {
+            return;
+        }
+        pinned = pin;
+        if (pin) {
+            lease.pin();
+        } else {
+            lease.unpin();
+        }
     }
 
     /** See {@link MemoryPool#isScarce}. */
@@ -197,6 +211,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         filled += bytes;
         lease(context).progress(bytes);
         if (filled == length) {
+            setPinned(false);
             Frame complete = new Frame(ByteBuffer.wrap(frame), lease(context));
             frame = EMPTY;
             filled = 0;

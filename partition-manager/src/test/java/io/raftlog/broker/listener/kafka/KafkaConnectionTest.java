@@ -165,6 +165,29 @@ class KafkaConnectionTest {
     }
 
     @Test
+    void theNextRequestOfAProducerIsStalledOnlyWhileItsConnectionIsRead() throws NodeStartException {
+        Producing producing = producing();
+        producing.partition.holdBack = true;
+        EmbeddedChannel client = connect(memory);
+        client.writeInbound(
+                produce(producing.topic, 0, 550_000),
+                produce(producing.topic, 0, 300_000).slice(0, 1_000));
+        assertThat(client.config().isAutoRead()).isFalse();
+
+        assertThat(memory.lease(this).tryAcquire(memory.capacity())).isFalse();
+        runChecks();
+        producing.partition.release();
+        assertThat(errors(client)).containsExactly(Errors.NONE);
+        assertThat(client.isOpen()).isTrue();
+
+        assertThat(memory.lease(this).tryAcquire(memory.capacity())).isFalse();
+        runChecks();
+        client.runPendingTasks();
+        assertThat(client.isOpen()).isFalse();
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
     void unreadResponsesAreCountedAndTheOldestAreEvicted() {
         var large = new MetadataResponseData();
         for (int i = 0; i < 1_000; i++) {
