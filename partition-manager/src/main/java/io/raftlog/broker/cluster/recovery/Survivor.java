@@ -58,6 +58,9 @@ public final class Survivor implements AutoCloseable {
     static final PeerPort.Method<RecoveryOrder, Empty> ORDER =
             new PeerPort.Method<>("recovery-order", RecoveryOrder.parser(), Empty.parser());
 
+    /** A new replica refuses any higher term as absurd. */
+    private static final long MAX_TERM = 1L << 30;
+
     private static final int MAX_QUEUED_CALLS = 4;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration FAILURE_BACKOFF = Duration.ofSeconds(5);
@@ -166,9 +169,15 @@ public final class Survivor implements AutoCloseable {
 
     /** Records an order. The metadata's winner gets its order last, and {@link #run} then begins the recovery. */
     Empty accept(RecoveryOrder order) throws IOException {
+        long term = RecoveryPlan.termOf(order.getGeneration());
+        if (term < RecoveryPlan.TERM_GAP || term > MAX_TERM) {
+            throw new IOException("a recovery cannot continue in term " + term);
+        }
         if (order.getMetadataWinner() == self.nodeId()) {
             // Nothing may enter the Raft log that the state machine cannot apply.
-            MetadataCodec.decodeCommand(command(order));
+            if (!MetadataCodec.decodeCommand(command(order)).getMembership().hasRecover()) {
+                throw new IOException("the order has no command for the recovery");
+            }
         }
         generation.prepare(order);
         return Empty.getDefaultInstance();
