@@ -62,7 +62,8 @@ final class NetworkHosts implements AutoCloseable {
             status=/var/raftlog.status
             case "$*" in
             *stop* | *restart* | disable*)
-                [ -s $status ] || kill "$(cat $pid)"
+                # The node may have exited just now, before its status is written.
+                [ -s $status ] || kill "$(cat $pid)" || true
                 until [ -s $status ]; do sleep 0.1; done
                 ;;
             esac
