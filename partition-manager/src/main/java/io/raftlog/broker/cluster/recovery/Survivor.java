@@ -9,10 +9,12 @@ import io.raftlog.common.DaemonThreads;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataCodec;
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReplay;
 import io.raftlog.metadata.MetadataSnapshotFile;
 import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.metadata.transaction.PartitionIds;
+import io.raftlog.metadata.v1.NodeAt;
 import io.raftlog.metadata.v1.NodeSurvey;
 import io.raftlog.metadata.v1.RecoveryOrder;
 import io.raftlog.metadata.v1.ReplicaSurvey;
@@ -27,8 +29,10 @@ import io.raftlog.raft.host.GroupRecovery;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -123,11 +127,6 @@ public final class Survivor implements AutoCloseable {
                 .setDirectoryId(ByteStrings.of(directory.directoryId()))
                 .setGeneration(generation.current())
                 .setPreparedGeneration(generation.prepared().getGeneration());
-        List<RaftMember> silent =
-                request.getSilentList().stream().map(Generation::member).toList();
-        survey.addAllHeard(PeerResponses.of(
-                        port, silent, LostMajorityCheck.PRESENCE, Empty.getDefaultInstance(), LostMajorityCheck.TIMEOUT)
-                .keySet());
 
         UUID metadataGroup = metadata.groupId();
         Optional<ReplicaState> own = groups.state(metadataGroup);
@@ -136,6 +135,10 @@ public final class Survivor implements AutoCloseable {
                     .setImage(MetadataReplay.replay(
                             new MetadataSnapshotFile(new LocalDisk(), directory.metadata()),
                             index -> groups.commandsAfter(metadataGroup, index)));
+        }
+
+        if (request.getSilentCount() > 0) {
+            survey.addAllHeard(heard(request, MetadataReplay.imageOf(survey.build())));
         }
 
         Set<UUID> quarantined = metadata.host().quarantined().keySet();
@@ -155,6 +158,26 @@ public final class Survivor implements AutoCloseable {
             survey.addReplicas(replica);
         }
         return survey.build();
+    }
+
+    /**
+     * Returns the silent nodes that respond to this node. Only known nodes are called, and only at their known
+     * addresses, because the port keeps the address and the response can fence this node.
+     */
+    private Set<Integer> heard(SurveyRequest request, MetadataImage replayed) {
+        Map<Integer, RaftMember> known = new HashMap<>();
+        metadata.members().forEach(node -> known.put(node.nodeId(), node));
+        replayed.nodes().forEach((id, node) -> known.put(id, new RaftMember(id, node.raftAddress())));
+        known.keySet()
+                .retainAll(
+                        request.getSilentList().stream().map(NodeAt::getNodeId).toList());
+        return PeerResponses.of(
+                        port,
+                        known.values(),
+                        LostMajorityCheck.PRESENCE,
+                        Empty.getDefaultInstance(),
+                        LostMajorityCheck.TIMEOUT)
+                .keySet();
     }
 
     private static ReplicaSurvey.Builder describe(ReplicaState state) {
