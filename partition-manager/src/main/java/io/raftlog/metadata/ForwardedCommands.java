@@ -1,6 +1,7 @@
 package io.raftlog.metadata;
 
 import io.raftlog.format.Format;
+import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.TransactionChange;
@@ -33,14 +34,7 @@ public final class ForwardedCommands {
         require(image.node(nodeId).isPresent() || isForJoining(command), "node " + nodeId + " is not registered");
         switch (command.getCommandCase()) {
             case REGISTER_NODE -> validate(MetadataCodec.fromProto(command.getRegisterNode()), nodeId);
-            case MEMBERSHIP ->
-                require(
-                        !command.getMembership().hasReplaceMetadataReplica()
-                                || command.getMembership()
-                                                .getReplaceMetadataReplica()
-                                                .getNodeId()
-                                        == nodeId,
-                        "a node can replace only its own replica");
+            case MEMBERSHIP -> validate(command.getMembership(), nodeId);
             case CHANGE_TRANSACTIONS -> validate(command.getChangeTransactions());
             case OPEN_GROUP_LOG, APPEND_GROUP_RECORDS ->
                 throw new IllegalArgumentException("only the leader's group coordinator writes the group log");
@@ -64,6 +58,15 @@ public final class ForwardedCommands {
         require(
                 node.maxReplicas() >= 0 && node.replicaLimit().length() <= MAX_REPLICA_LIMIT_LENGTH,
                 "the node has an invalid replica limit");
+    }
+
+    private static void validate(ChangeMembership change, int nodeId) {
+        require(
+                !change.hasReplaceMetadataReplica()
+                        || change.getReplaceMetadataReplica().getNodeId() == nodeId,
+                "a node can replace only its own replica");
+        // Only a takeover appends this command. It would fence every transactional producer, whatever its plan.
+        require(!change.getRecover().getMetadataLost(), "the metadata group has its majority");
     }
 
     private static void validate(ChangeTransactions command) {

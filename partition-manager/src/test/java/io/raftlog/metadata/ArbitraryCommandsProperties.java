@@ -9,6 +9,7 @@ import com.google.protobuf.Message;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.Recover;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.raft.EntryPosition;
 import java.nio.ByteBuffer;
@@ -150,6 +151,14 @@ class ArbitraryCommandsProperties {
         machine = new MetadataStateMachine(new LatestMetadata());
 
         assertRefused(Commands.changeTransactions(1, 1, 0, List.of(change)), 1, "higher cluster level");
+    }
+
+    @Example
+    void onlyARecoveryOfPartitionsCanBeForwarded() {
+        forward(Commands.recover(Recover.getDefaultInstance()), 1);
+
+        assertRefused(
+                Commands.recover(Recover.newBuilder().setMetadataLost(true).build()), 1, "has its majority");
     }
 
     @Example
