@@ -12,7 +12,9 @@ import io.raftlog.raft.RaftMember;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -88,15 +90,17 @@ public final class Generation {
 
     /**
      * Returns the given nodes, and the survivors of the latest recovery and of the prepared one. A survivor whose
-     * metadata is rebuilt needs them, because all founding nodes may be lost.
+     * metadata is rebuilt needs them, because all founding nodes may be lost. A given node keeps its address, because a
+     * survivor may have been replaced since.
      */
     public List<RaftMember> contacts(List<RaftMember> known) {
         GenerationFile now = state;
         Stream<NodeAt> survivors =
                 Stream.concat(now.getSurvivorsList().stream(), now.getPrepared().getSurvivorsList().stream());
-        return Stream.concat(known.stream(), survivors.map(Generation::member))
-                .distinct()
-                .toList();
+        Map<Integer, RaftMember> contacts = new LinkedHashMap<>();
+        Stream.concat(known.stream(), survivors.map(Generation::member))
+                .forEach(node -> contacts.putIfAbsent(node.nodeId(), node));
+        return List.copyOf(contacts.values());
     }
 
     public static RaftMember member(NodeAt node) {

@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.metadata.v1.NodeAt;
 import io.raftlog.metadata.v1.RecoveryOrder;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.raft.RaftMember;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +68,19 @@ class GenerationTest {
         assertThat(restarted.refusal(7)).isEmpty();
         assertThat(restarted.refusal(0)).isPresent();
         assertThat(restarted.fenced()).isNotDone();
+    }
+
+    @Test
+    void aSurvivorThatWasReplacedIsNotCalledAtItsOldAddress() throws Exception {
+        Generation generation = open(true);
+        generation.prepare(order(7, 0).toBuilder()
+                .addSurvivors(NodeAt.newBuilder().setNodeId(2).setRaftAddress("old:9402"))
+                .build());
+        generation.begin();
+        var replaced = new RaftMember(2, new NodeAddress("new", 9402));
+
+        assertThat(generation.contacts(List.of())).containsExactly(new RaftMember(2, new NodeAddress("old", 9402)));
+        assertThat(generation.contacts(List.of(replaced))).containsExactly(replaced);
     }
 
     @Test
