@@ -198,6 +198,21 @@ class HostilePeersTest {
         assertRefused(append(OTHER_STRANGER, 1).setLeaderTerm(TERM + 1), OTHER_STRANGER, "not a node of the cluster");
     }
 
+    /** A replica that restarts while it joins finds itself in no configuration, and starts without an election timer. */
+    @Test
+    void aMetadataReplicaOutsideItsConfigurationFollowsUnknownNodes() throws Exception {
+        metadataGroup = Optional.of(GROUP);
+        node(VICTIM).addGroup(GROUP, List.of(member(LEADER)));
+
+        assertAccepted(append(STRANGER, 0).clearPreviousLog().setInitializing(true), STRANGER);
+        assertAccepted(
+                append(OTHER_STRANGER, 0)
+                        .clearPreviousLog()
+                        .setInitializing(true)
+                        .setLeaderTerm(TERM + 1),
+                OTHER_STRANGER);
+    }
+
     @Test
     void aPartitionTakesNoForwardedCommand() throws Exception {
         List<RaftMember> alone = List.of(member(VICTIM));

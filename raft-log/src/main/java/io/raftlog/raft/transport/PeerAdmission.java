@@ -138,7 +138,8 @@ final class PeerAdmission {
     /**
      * Whether an unknown node may be the leader of the metadata group. Such a leader has joined while this replica was
      * behind, and only its entries can prove that. So a replica accepts an unknown node unless it follows another
-     * leader or is the only voter. A listener has no election timeout, and never notices that its leader is gone.
+     * leader or is the only voter. A replica that is no voter has no election timeout, and never notices that its
+     * leader is gone.
      */
     private boolean mayLeadMetadata(int nodeId, RaftServer.Division replica) {
         if (!nodes.metadataGroup()
@@ -148,6 +149,7 @@ final class PeerAdmission {
         DivisionInfo info = replica.getInfo();
         var leader = info.getLeaderId();
         return info.isListener()
+                || !isVoter(ownId(), replica)
                 || (leader == null
                         ? replica.getRaftConf().getAllPeers().size() != 1
                         : PeerIds.nodeId(leader) == nodeId);
