@@ -24,14 +24,17 @@ public final class Patterns {
     /** The instructions that an operator or a group adds to its operand, at most. */
     private static final int OPERATOR_SIZE = 3;
 
-    private static final String ESCAPE = "\\\\(?:[pPx]\\{[^}]*+}|.)";
+    private static final String ESCAPE = "\\\\(?:[pPx]\\{[\\w^]*+}|.)";
 
-    /** One token of RE2's syntax. The last alternative matches any character. */
+    /**
+     * One token of RE2's syntax. The last alternative matches any character. An unclosed set takes the rest of the text,
+     * so that the rest is not scanned again for each bracket.
+     */
     private static final java.util.regex.Pattern TOKEN = java.util.regex.Pattern.compile(
             "\\\\Q(?<quoted>.*?)(?:\\\\E|\\z)"
                     + "|(?<flags>\\(\\?[imsU-]*+\\))"
                     + "|\\{(?<min>\\d++)(?:,(?<max>\\d++)?)?}"
-                    + "|(?<set>\\[\\^?+]?+(?:\\[:\\^?[a-z]++:]|" + ESCAPE + "|[^]])*+])"
+                    + "|(?<set>\\[\\^?+]?+(?:\\[:\\^?[a-z]++:]|" + ESCAPE + "|[^]])*+]?)"
                     + "|" + ESCAPE + "|.",
             java.util.regex.Pattern.DOTALL);
 

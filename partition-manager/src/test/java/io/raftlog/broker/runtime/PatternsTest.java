@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -58,6 +59,18 @@ class PatternsTest {
     @MethodSource("expensivePatterns")
     void anExpensivePatternIsRefusedWithoutCompilingIt(String pattern) {
         assertThatThrownBy(() -> Patterns.check(pattern)).isInstanceOf(PatternSyntaxException.class);
+    }
+
+    /** Scanning the rest of the text again for each unclosed bracket and brace would take minutes. */
+    @Test
+    @Timeout(value = 10, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void unclosedBracketsAndBracesAreScannedOnce() {
+        String pattern = "[".repeat(1_300) + "\\p{".repeat(900);
+
+        for (int i = 0; i < 100; i++) {
+            Patterns.check(pattern);
+        }
+        assertThatThrownBy(() -> Patterns.compile(pattern)).isInstanceOf(PatternSyntaxException.class);
     }
 
     @Test
