@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.workaround.StoredMembers;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -137,12 +138,12 @@ final class SegmentParser {
         if (id.term() < last.term()) {
             return Optional.of("goes back to term " + id.term() + " after term " + last.term());
         }
-        if (entry.hasStateMachineLogEntry()) {
-            Optional<String> problem = check.problemWith(
-                    id, entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
-            if (problem.isPresent()) {
-                return problem.map(what -> id + ": " + what);
-            }
+        Optional<String> problem = entry.hasStateMachineLogEntry()
+                ? check.problemWith(
+                        id, entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer())
+                : StoredMembers.problemWith(entry);
+        if (problem.isPresent()) {
+            return problem.map(what -> id + ": " + what);
         }
         position = end;
         last = id;

@@ -93,9 +93,13 @@ public record VoteFiles(
             crc.update(bytes);
             // An empty file, as left by a write to a full disk, is a valid protobuf message, so check that the
             // configuration is present.
-            return LogEntryProto.parseFrom(bytes).hasConfigurationEntry()
+            LogEntryProto entry = LogEntryProto.parseFrom(bytes);
+            Optional<String> problem = entry.hasConfigurationEntry()
+                    ? StoredMembers.problemWith(entry)
+                    : Optional.of("it contains no configuration");
+            return problem.isEmpty()
                     ? Part.of(Optional.of(ByteString.copyFrom(bytes)))
-                    : new Part<>(Optional.empty(), Optional.of(file + " is damaged: it contains no configuration"));
+                    : new Part<>(Optional.empty(), problem.map(what -> file + " is damaged: " + what));
         } catch (CorruptLogException e) {
             return new Part<>(Optional.empty(), Optional.of(String.valueOf(e.getMessage())));
         } catch (InvalidProtocolBufferException e) {

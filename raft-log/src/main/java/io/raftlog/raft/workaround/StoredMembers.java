@@ -1,0 +1,41 @@
+package io.raftlog.raft.workaround;
+
+import io.raftlog.model.NodeAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
+
+/**
+ * Checks a configuration entry that was read from disk. If Ratis cannot load the members of one group, its whole server
+ * fails to start, with an error that names no file.
+ */
+public final class StoredMembers {
+    private StoredMembers() {}
+
+    /** Returns why Ratis could not load the entry's members; empty if it can, or if the entry has none. */
+    public static Optional<String> problemWith(LogEntryProto entry) {
+        if (!entry.hasConfigurationEntry()) {
+            return Optional.empty();
+        }
+        try {
+            LogProtoUtils.toRaftConfiguration(entry);
+            RaftConfigurationProto members = entry.getConfigurationEntry();
+            Stream.of(
+                            members.getPeersList(),
+                            members.getListenersList(),
+                            members.getOldPeersList(),
+                            members.getOldListenersList())
+                    .flatMap(List::stream)
+                    .map(RaftPeerProto::getAddress)
+                    .filter(address -> !address.isEmpty())
+                    .forEach(address -> NodeAddress.parse(address).requireDialableHost());
+            return Optional.empty();
+        } catch (RuntimeException e) {
+            return Optional.of("its members are invalid: " + e.getMessage());
+        }
+    }
+}
