@@ -14,6 +14,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.raftlog.broker.listener.grpc.RawHttp2;
+import io.raftlog.metadata.v1.RecoveryOrder;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CreateTopicRequest;
@@ -95,23 +96,38 @@ class HostileCallersTest extends AttackedNode {
                 .put((byte) -1)
                 .array();
 
-        assertThat(replyOfRaftPort(raftFrame(propose, proposal))).contains("not a metadata command");
+        assertThat(replyOfRaftPort(2, raftFrame(propose, proposal))).contains("not a metadata command");
     }
 
     @Test
     void aStrangerGetsNoSeed() throws Exception {
         byte stream = 11;
         for (String method : List.of("heartbeats", "partition-seeds", "metadata-seeds")) {
-            assertThat(replyOfRaftPort(raftFrame(stream, method.getBytes(US_ASCII))))
+            assertThat(replyOfRaftPort(2, raftFrame(stream, method.getBytes(US_ASCII))))
                     .contains("not a node of the cluster");
         }
     }
 
-    /** Sends a frame as the unknown node 2, and returns the reply as text. */
-    private static String replyOfRaftPort(byte[] frame) throws IOException {
+    /** This order would fence all other nodes of a healthy cluster. */
+    @Test
+    void aRecoveryOrderThatNoNodeHasIssuedIsRefused() throws Exception {
+        byte call = 7;
+        String method = "recovery-order";
+        byte[] order = RecoveryOrder.newBuilder()
+                .setGeneration(2_000_000L << Integer.SIZE)
+                .setCoordinator(1)
+                .build()
+                .toByteArray();
+        byte[] payload = concat(new byte[] {(byte) method.length()}, method.getBytes(US_ASCII), order);
+
+        assertThat(replyOfRaftPort(1, raftFrame(call, payload))).contains("node 1 does not confirm the order");
+    }
+
+    /** Sends a frame under a node id, and returns the reply as text. Only node 1 exists. */
+    private static String replyOfRaftPort(int nodeId, byte[] frame) throws IOException {
         try (var socket = new Socket("127.0.0.1", raftPort)) {
             socket.setSoTimeout(Math.toIntExact(TestCluster.TIMEOUT.toMillis()));
-            socket.getOutputStream().write(concat("RLRAFT\0\2".getBytes(US_ASCII), handshake(2), frame));
+            socket.getOutputStream().write(concat("RLRAFT\0\2".getBytes(US_ASCII), handshake(nodeId), frame));
             var in = new DataInputStream(socket.getInputStream());
             in.skipNBytes(in.readInt());
             return new String(in.readNBytes(in.readInt()), US_ASCII);

@@ -100,6 +100,7 @@ public final class RecoveryCoordinator {
         LOG.warn("recovering from a lost majority with nodes {}, without nodes {}", plan.survivors(), plan.lost());
         RecoveryOrder order = RecoveryOrder.newBuilder()
                 .setGeneration(plan.generation())
+                .setCoordinator(nodeId)
                 .setMetadataWinner(winner)
                 .addAllSurvivors(addresses(survivors))
                 .build();
@@ -182,11 +183,7 @@ public final class RecoveryCoordinator {
     /** @param code says whether the recovery may have begun if the order fails */
     private void send(int to, RecoveryOrder order, ErrorCode code) {
         try {
-            if (to == nodeId) {
-                self.accept(order);
-            } else {
-                port.call(to, Survivor.ORDER, order, CALL_TIMEOUT).join();
-            }
+            self.issue(to, order, CALL_TIMEOUT);
         } catch (IOException | CompletionException e) {
             throw unavailable(code, to, Futures.cause(e).toString());
         }

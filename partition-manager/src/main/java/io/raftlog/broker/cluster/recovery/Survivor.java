@@ -1,6 +1,7 @@
 package io.raftlog.broker.cluster.recovery;
 
 import com.google.protobuf.Empty;
+import com.google.protobuf.MessageLite;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.Generation;
@@ -39,6 +40,7 @@ import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -59,8 +61,12 @@ public final class Survivor implements AutoCloseable {
     static final PeerPort.Method<SurveyRequest, NodeSurvey> SURVEY =
             new PeerPort.Method<>("recovery-survey", SurveyRequest.parser(), NodeSurvey.parser());
 
-    static final PeerPort.Method<RecoveryOrder, Empty> ORDER =
+    private static final PeerPort.Method<RecoveryOrder, Empty> ORDER =
             new PeerPort.Method<>("recovery-order", RecoveryOrder.parser(), Empty.parser());
+
+    /** Succeeds only if the called node is issuing this order. Any node may call it, because it has no effect. */
+    private static final PeerPort.Method<RecoveryOrder, Empty> CONFIRM =
+            PeerPort.Method.forAnyNode("recovery-confirm", RecoveryOrder.parser(), Empty.parser());
 
     /** A new replica refuses any higher term as absurd. */
     private static final long MAX_TERM = 1L << 30;
@@ -78,6 +84,9 @@ public final class Survivor implements AutoCloseable {
     private final PeerPort port;
     private final List<PeerPort.Registration> served;
     private final CompletableFuture<Void> restart = new CompletableFuture<>();
+
+    /** The orders that this node is sending to others. */
+    private final Set<RecoveryOrder> issuing = ConcurrentHashMap.newKeySet();
 
     private final ExecutorService calls = new ThreadPoolExecutor(
             0,
@@ -103,7 +112,13 @@ public final class Survivor implements AutoCloseable {
         this.port = metadata.host().peers().port();
         this.served = List.of(
                 port.serveCalls(SURVEY, request -> submit(() -> survey(request))),
-                port.serveCalls(ORDER, order -> submit(() -> accept(order))));
+                port.serveCalls(ORDER, order -> submit(() -> accept(confirmed(order)))),
+                port.serveCalls(
+                        CONFIRM,
+                        order -> issuing.contains(order)
+                                ? CompletableFuture.completedFuture(Empty.getDefaultInstance())
+                                : CompletableFuture.failedFuture(
+                                        new IOException("this node has issued no such order"))));
     }
 
     private <T> CompletableFuture<T> submit(Callable<T> call) {
@@ -160,24 +175,52 @@ public final class Survivor implements AutoCloseable {
         return survey.build();
     }
 
-    /**
-     * Returns the silent nodes that respond to this node. Only known nodes are called, and only at their known
-     * addresses, because the port keeps the address and the response can fence this node.
-     */
+    /** Returns the silent nodes that respond to this node. */
     private Set<Integer> heard(SurveyRequest request, MetadataImage replayed) {
+        List<Integer> silent =
+                request.getSilentList().stream().map(NodeAt::getNodeId).toList();
+        return responding(silent, replayed, LostMajorityCheck.PRESENCE, Empty.getDefaultInstance());
+    }
+
+    /**
+     * Calls nodes that a caller has named, and returns those that respond. Only known nodes are called, and only at
+     * their known addresses, because the port keeps the address and the response can fence this node.
+     */
+    private <Q extends MessageLite, R extends MessageLite> Set<Integer> responding(
+            List<Integer> nodeIds, MetadataImage replayed, PeerPort.Method<Q, R> method, Q request) {
         Map<Integer, RaftMember> known = new HashMap<>();
         metadata.members().forEach(node -> known.put(node.nodeId(), node));
         replayed.nodes().forEach((id, node) -> known.put(id, new RaftMember(id, node.raftAddress())));
-        known.keySet()
-                .retainAll(
-                        request.getSilentList().stream().map(NodeAt::getNodeId).toList());
-        return PeerResponses.of(
-                        port,
-                        known.values(),
-                        LostMajorityCheck.PRESENCE,
-                        Empty.getDefaultInstance(),
-                        LostMajorityCheck.TIMEOUT)
+        known.keySet().retainAll(nodeIds);
+        return PeerResponses.of(port, known.values(), method, request, LostMajorityCheck.TIMEOUT)
                 .keySet();
+    }
+
+    /** Gives an order to a survivor, which may be this node. Returns when the survivor has recorded it. */
+    void issue(int nodeId, RecoveryOrder order, Duration timeout) throws IOException {
+        if (nodeId == self.nodeId()) {
+            accept(order);
+            return;
+        }
+        issuing.add(order);
+        try {
+            port.call(nodeId, ORDER, order, timeout).join();
+        } finally {
+            issuing.remove(order);
+        }
+    }
+
+    /**
+     * Returns the order if its coordinator confirms it. Any caller can claim a node's id, and one forged order would
+     * fence the other nodes of a healthy cluster.
+     */
+    private RecoveryOrder confirmed(RecoveryOrder order) throws IOException {
+        MetadataImage replayed = MetadataReplay.imageOf(survey(SurveyRequest.getDefaultInstance()));
+        if (responding(List.of(order.getCoordinator()), replayed, CONFIRM, order)
+                .isEmpty()) {
+            throw new IOException("node " + order.getCoordinator() + " does not confirm the order");
+        }
+        return order;
     }
 
     private static ReplicaSurvey.Builder describe(ReplicaState state) {
@@ -191,7 +234,7 @@ public final class Survivor implements AutoCloseable {
     }
 
     /** Records an order. The metadata's winner gets its order last, and {@link #run} then begins the recovery. */
-    Empty accept(RecoveryOrder order) throws IOException {
+    private Empty accept(RecoveryOrder order) throws IOException {
         long term = RecoveryPlan.termOf(order.getGeneration());
         if (term < RecoveryPlan.TERM_GAP || term > MAX_TERM) {
             throw new IOException("a recovery cannot continue in term " + term);
