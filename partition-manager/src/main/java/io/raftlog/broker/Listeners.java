@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.UnknownHostException;
 import java.time.InstantSource;
 import java.util.UUID;
 import java.util.function.Function;
@@ -61,7 +62,8 @@ final class Listeners {
                     "cannot listen on " + listen + ": unknown host \"" + listen.host() + "\"",
                     "set " + key
                             + " to an address of this machine, or to 0.0.0.0 for all interfaces, or make the name"
-                            + " resolvable");
+                            + " resolvable",
+                    new UnknownHostException(listen.host()));
         }
     }
 
@@ -127,7 +129,7 @@ final class Listeners {
                         "cannot listen on " + listen + ": no network interface of this machine has that address",
                         "set " + key + " to an address of this machine; if its address has changed, see"
                                 + " docs/operations.md",
-                        failure);
+                        cause);
             }
             if (cause instanceof BindException
                     || String.valueOf(cause.getMessage()).contains("already in use")) {

@@ -103,6 +103,9 @@ class ListenersTest {
 
         assertThat(refused.refusal().code()).isEqualTo(ErrorCode.CONFIG_BROKEN);
         assertThat(refused).hasMessage("cannot listen on host.invalid:9501: unknown host \"host.invalid\"");
+        assertThat(refused.isTransient())
+                .as("the name may resolve later in a boot")
+                .isTrue();
         assertThat(refused.refusal().hint()).contains("set raft.listen to");
         assertThat(folder).isEmptyDirectory();
     }

@@ -2,6 +2,8 @@ package io.raftlog.broker.config;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import java.net.BindException;
+import java.net.UnknownHostException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 
@@ -27,13 +29,14 @@ public final class NodeStartException extends Exception {
 
     /**
      * Returns whether a later start may succeed without an operator, as after a full disk or an I/O error. A path that
-     * is wrong or forbidden does not count as an I/O error.
+     * is wrong or forbidden does not count as an I/O error. A listen address may get its name or interface late in a boot.
      */
     public boolean isTransient() {
         Throwable cause = getCause();
         return switch (refusal.code()) {
             case STORAGE_FAILED ->
                 !(cause instanceof AccessDeniedException || cause instanceof FileAlreadyExistsException);
+            case CONFIG_BROKEN -> cause instanceof UnknownHostException || cause instanceof BindException;
             case INTERNAL -> true;
             default -> refusal.code().retriable();
         };
