@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.debug;
 
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -10,13 +11,17 @@ final class Secrets {
     private static final Pattern SECRET = Pattern.compile(
             "(?i)((?:pass(?:word|wd|phrase)?|pwd|secret|token|credential|jaas|auth|key)[\\w.-]*[=: \\t]).*");
 
+    /** A quoted value, which may span lines in an environment file. */
+    private static final Pattern QUOTED = Pattern.compile("=(?:\"[^\"]*\"|'[^']*')");
+
     private static final Pattern URL_USER = Pattern.compile("://[^/\\s]*@");
 
     private Secrets() {}
 
     /** Returns the text without secret values, and without comments, which may contain anything. */
     static String redact(String text) {
-        return text.replaceAll("\\\\\\r?\\n", "")
+        return QUOTED.matcher(text.replaceAll("\\\\\\r?\\n", ""))
+                .replaceAll(value -> Matcher.quoteReplacement(value.group().replaceAll("\\R", " ")))
                 .lines()
                 .map(line -> line.replaceFirst("(^\\s*[#!]|\\s#).*", ""))
                 .map(line -> SECRET.matcher(line).replaceFirst("$1" + REDACTED))

@@ -40,6 +40,7 @@ class BundleTest {
                 "AWS_SECRET_ACCESS_KEY=hunter2",
                 "RAFTLOG_JAVA_OPTS=\"-Xmx2g -Djavax.net.ssl.trustStorePassword='a hunter2'\"",
                 "-javaagent:agent.jar=apiToken=hunter2",
+                "TLS_KEY=\"-----BEGIN\nhunter2\n-----END\"",
                 "https_proxy=http://ann:hunter2@proxy:3128"
             })
     void secretsAreRedactedAndOtherLinesStay(String line) {
