@@ -290,7 +290,8 @@ public final class ConfigKeys {
                     LOW,
                     "Minimum time for which a partition keeps the sequence numbers of an idle producer: a batch"
                             + " retried within this time is recognised as a duplicate. In a partition with more than"
-                            + " 8192 producers, idle ones expire after 15 minutes. The same on all nodes.")
+                            + " 8192 producers, or on a node whose memory for producers is full, idle ones expire after"
+                            + " 15 minutes. The same on all nodes.")
             .define(
                     PARTITION_MAX_PRODUCERS,
                     INT,
