@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -251,8 +252,11 @@ final class Peers {
                 }
                 result.complete(next);
             } catch (IOException | RuntimeException | Error e) {
-                IOException reason =
-                        new IOException("cannot connect to " + id + " at " + address + ": " + e.getMessage(), e);
+                IOException reason = new IOException(
+                        "cannot connect to " + id + " at " + address + ": "
+                                + Objects.requireNonNullElse(
+                                        e.getMessage(), e.getClass().getSimpleName()),
+                        e);
                 if (refused == null) {
                     LOG.warn("{}; will retry", reason.getMessage());
                 }
