@@ -97,10 +97,11 @@ class LauncherTest {
     @Test
     void jvmWarningsGoToStandardError() throws Exception {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+        // The real JVM gets -version in place of -cp, and ignores the arguments after it.
         script(
                 javaHome.resolve("bin/java"),
-                "options=; while [ \"$1\" != -cp ]; do options=\"$options $1\"; shift; done; exec " + java
-                        + " $options -version");
+                "for each; do shift; [ \"$each\" != -cp ] || each=-version; set -- \"$@\" \"$each\"; done; exec " + java
+                        + " \"$@\"");
         // JDK 17 and 25 warn about a young generation larger than the heap, and then start.
         variables.put("RAFTLOG_JAVA_OPTS", "-Xmx64m -XX:MaxNewSize=128m");
 
