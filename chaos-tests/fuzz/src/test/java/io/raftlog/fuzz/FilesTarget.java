@@ -2,6 +2,8 @@ package io.raftlog.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.common.FileTree;
@@ -154,7 +156,7 @@ final class FilesTarget implements FuzzTarget {
             if (refused != null && Futures.cause(refused) instanceof NodeStartException e) {
                 throw e;
             }
-            GetNodeStatusResponse status = node.cluster().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
+            GetNodeStatusResponse status = statusOf(node);
             if (status.getReady() && status.getReplicasList().stream().allMatch(ReplicaStatus::getWritable)) {
                 status.getReplicasList().forEach(replica -> fetch(node, replica));
                 return;
@@ -167,6 +169,18 @@ final class FilesTarget implements FuzzTarget {
                     .as(() -> "the node neither serves nor says why: " + status)
                     .isPositive();
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        }
+    }
+
+    /** Returns an empty status if the port is closed: a node closes it before it reports that it refuses to start. */
+    private static GetNodeStatusResponse statusOf(FuzzedNode node) {
+        try {
+            return node.cluster().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+                throw e;
+            }
+            return GetNodeStatusResponse.getDefaultInstance();
         }
     }
 
