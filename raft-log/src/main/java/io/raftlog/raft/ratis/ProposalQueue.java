@@ -1,19 +1,19 @@
 package io.raftlog.raft.ratis;
 
-import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
 import io.raftlog.raft.ProposalRejectedException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A bounded queue of proposals. One thread starts them in order, while fewer than a limit are in flight. A proposal
@@ -34,32 +34,39 @@ final class ProposalQueue<T> implements AutoCloseable {
      */
     record Limits(int inFlight, int pending, long pendingBytes) {}
 
+    /** Runs a task after a delay, unless the returned future is cancelled. */
+    interface Timer {
+        Future<?> schedule(Runnable task, long delay, TimeUnit unit);
+    }
+
     private final Limits limits;
-    private final Semaphore permits;
-    private final ExecutorService thread;
+    private final Executor thread;
+    private final Timer timer;
 
     // These fields are guarded by this.
-    private final Map<Id, CompletableFuture<T>> pending = new HashMap<>();
+    private final Map<Id, Queued> pending = new HashMap<>();
+    private final Set<Queued> waiting = new LinkedHashSet<>();
     private long pendingBytes;
     private boolean closed;
 
-    ProposalQueue(String threadName, Limits limits) {
+    /** @param thread starts the proposals, one at a time. Like the timer, it is not used after {@link #close} */
+    ProposalQueue(Limits limits, Executor thread, Timer timer) {
         this.limits = limits;
-        this.permits = new Semaphore(limits.inFlight());
-        this.thread = Executors.newSingleThreadExecutor(DaemonThreads.named(threadName));
+        this.thread = thread;
+        this.timer = timer;
     }
 
     /**
      * Queues a proposal, unless one with this id is pending, whose result is then returned. Never blocks. The future
-     * fails with {@link ProposalRejectedException} if the proposal was not started, and with {@link
-     * java.util.concurrent.TimeoutException} if it was started and is not complete within the timeout.
+     * fails with {@link ProposalRejectedException} if the proposal was not started, and with {@link TimeoutException}
+     * if it was started and is not complete within the timeout.
      *
      * @param proposal starts the proposal; may block. Its future is completed at the timeout
      */
     synchronized CompletableFuture<T> add(Id id, int bytes, Duration timeout, Supplier<CompletableFuture<T>> proposal) {
-        CompletableFuture<T> first = pending.get(id);
+        Queued first = pending.get(id);
         if (first != null) {
-            return first;
+            return first.result;
         }
         if (closed) {
             return CompletableFuture.failedFuture(closedException());
@@ -68,69 +75,95 @@ final class ProposalQueue<T> implements AutoCloseable {
             return CompletableFuture.failedFuture(new ProposalRejectedException(
                     "overloaded: " + pending.size() + " proposals of " + pendingBytes + " bytes are pending"));
         }
-        var queued = new Queued(id, bytes, timeout, proposal);
-        pending.put(id, queued.result);
+        if (timeout.toNanos() <= 0) {
+            return CompletableFuture.failedFuture(timedOutInQueue());
+        }
+        var queued = new Queued(id, bytes, proposal);
+        pending.put(id, queued);
+        waiting.add(queued);
         pendingBytes += bytes;
-        thread.execute(queued::start);
+        // A proposal that started in its last quarter would probably time out, and then its outcome would be unknown.
+        long lastQuarter = timeout.toNanos() / 4;
+        queued.schedule(() -> queued.rejectIfWaiting(lastQuarter), timeout.toNanos() - lastQuarter);
+        thread.execute(this::startNext);
         return queued.result;
+    }
+
+    private void startNext() {
+        Queued next;
+        synchronized (this) {
+            if (closed || waiting.isEmpty() || pending.size() - waiting.size() >= limits.inFlight()) {
+                return;
+            }
+            next = waiting.iterator().next();
+            waiting.remove(next);
+        }
+        next.start();
     }
 
     private final class Queued {
         private final Id id;
         private final int bytes;
         private final Supplier<CompletableFuture<T>> proposal;
-        private final long deadlineNanos;
-
-        /** A proposal that started later would probably time out, and then its outcome would be unknown. */
-        private final long startByNanos;
-
         private final CompletableFuture<T> result = new CompletableFuture<>();
+        private final CompletableFuture<Void> timedOut = new CompletableFuture<>();
+        /** Guarded by the queue. */
+        private Future<?> alarm = CompletableFuture.completedFuture(null);
 
-        Queued(Id id, int bytes, Duration timeout, Supplier<CompletableFuture<T>> proposal) {
+        Queued(Id id, int bytes, Supplier<CompletableFuture<T>> proposal) {
             this.id = id;
             this.bytes = bytes;
             this.proposal = proposal;
-            this.deadlineNanos = System.nanoTime() + timeout.toNanos();
-            this.startByNanos = deadlineNanos - timeout.toNanos() / 4;
+        }
+
+        void schedule(Runnable task, long delayNanos) {
+            alarm = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        }
+
+        void rejectIfWaiting(long remainingNanos) {
+            synchronized (ProposalQueue.this) {
+                if (closed || pending.get(id) != this) {
+                    return;
+                }
+                if (!waiting.remove(this)) {
+                    schedule(() -> timedOut.complete(null), remainingNanos);
+                    return;
+                }
+                remove();
+            }
+            result.completeExceptionally(timedOutInQueue());
         }
 
         void start() {
-            if (!acquirePermit()) {
-                complete(null, new ProposalRejectedException("overloaded: the proposal timed out in the queue"));
-                return;
-            }
-            CompletableFuture<T> started;
+            CompletableFuture<T> started = propose();
+            timedOut.thenRun(() -> started.completeExceptionally(new TimeoutException()));
+            started.whenComplete((value, failure) -> {
+                remove();
+                if (failure == null) {
+                    result.complete(value);
+                } else {
+                    result.completeExceptionally(Futures.cause(failure));
+                }
+            });
+        }
+
+        private CompletableFuture<T> propose() {
             try {
-                started = proposal.get();
+                // The result is done if the caller has cancelled it.
+                return result.isDone() ? result : proposal.get();
             } catch (RuntimeException e) {
-                started = CompletableFuture.failedFuture(e);
-            }
-            started.orTimeout(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
-                    .whenComplete((value, failure) -> {
-                        permits.release();
-                        complete(value, failure);
-                    });
-        }
-
-        private boolean acquirePermit() {
-            long waitNanos = startByNanos - System.nanoTime();
-            try {
-                return waitNanos > 0 && !result.isDone() && permits.tryAcquire(waitNanos, TimeUnit.NANOSECONDS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return false;
+                return CompletableFuture.failedFuture(e);
             }
         }
 
-        private void complete(@Nullable T value, @Nullable Throwable failure) {
+        private void remove() {
             synchronized (ProposalQueue.this) {
                 pending.remove(id);
                 pendingBytes -= bytes;
-            }
-            if (failure == null) {
-                result.complete(value);
-            } else {
-                result.completeExceptionally(Futures.cause(failure));
+                alarm.cancel(false);
+                if (!closed && !waiting.isEmpty()) {
+                    thread.execute(ProposalQueue.this::startNext);
+                }
             }
         }
     }
@@ -138,14 +171,16 @@ final class ProposalQueue<T> implements AutoCloseable {
     /** Fails all pending proposals, whose outcome is then unknown. */
     @Override
     public void close() {
-        List<CompletableFuture<T>> abandoned;
+        List<Queued> abandoned;
         synchronized (this) {
             closed = true;
             abandoned = List.copyOf(pending.values());
         }
-        abandoned.forEach(result -> result.completeExceptionally(closedException()));
-        // The thread is not interrupted, because it may be inside Ratis.
-        thread.shutdown();
+        abandoned.forEach(queued -> queued.result.completeExceptionally(closedException()));
+    }
+
+    private static ProposalRejectedException timedOutInQueue() {
+        return new ProposalRejectedException("overloaded: the proposal timed out in the queue");
     }
 
     private static IllegalStateException closedException() {

@@ -18,9 +18,11 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -68,9 +70,16 @@ public final class ProposalRouter {
     /** The sender of a proposal that was made on this node. */
     private static final int LOCAL = 0;
 
-    private final ProposalQueue<ByteBuffer> outgoing = new ProposalQueue<>("raft-proposals-out", SENDER_LIMITS);
-    private final ProposalQueue<ProposalResponse> incoming = new ProposalQueue<>("raft-proposals-in", LEADER_LIMITS);
-
+    private final ExecutorService outgoingThread =
+            Executors.newSingleThreadExecutor(DaemonThreads.named("raft-proposals-out"));
+    private final ExecutorService incomingThread =
+            Executors.newSingleThreadExecutor(DaemonThreads.named("raft-proposals-in"));
+    private final ScheduledThreadPoolExecutor timeouts =
+            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raft-proposal-timeouts"));
+    private final ProposalQueue<ByteBuffer> outgoing =
+            new ProposalQueue<>(SENDER_LIMITS, outgoingThread, timeouts::schedule);
+    private final ProposalQueue<ProposalResponse> incoming =
+            new ProposalQueue<>(LEADER_LIMITS, incomingThread, timeouts::schedule);
     /** Numbers this node's proposals. It starts at random, so that a restarted node does not repeat a number. */
     private final AtomicLong numbers =
             new AtomicLong(ThreadLocalRandom.current().nextLong());
@@ -87,6 +96,7 @@ public final class ProposalRouter {
     /** @param server supplies this node's Raft server; it must be available before the first proposal */
     public ProposalRouter(Supplier<RaftServer> server) {
         this.server = server;
+        timeouts.setRemoveOnCancelPolicy(true);
         this.retries = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-proposals"));
     }
 
@@ -133,6 +143,10 @@ public final class ProposalRouter {
         outgoing.close();
         incoming.close();
         retries.shutdownNow();
+        timeouts.shutdownNow();
+        // These threads are not interrupted, because they may be inside Ratis.
+        outgoingThread.shutdown();
+        incomingThread.shutdown();
     }
 
     private CompletableFuture<ProposalResponse> enqueue(
