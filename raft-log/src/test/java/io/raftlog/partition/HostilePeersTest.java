@@ -41,6 +41,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.MetadataProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -141,10 +142,12 @@ class HostilePeersTest {
                 append(LEADER, 2).addAllEntries(Collections.nCopies(200_000, LogEntryProto.getDefaultInstance())),
                 "too many fields");
         assertRefused(install(LEADER).clearNotification(), "not in chunks");
-        assertRefused(
-                install(LEADER)
-                        .setLastRaftConfigurationLogEntryProto(configuration(9, List.of(peer("n1", "127.0.0.1:1")))),
-                "lacks the leader");
+        // A correct leader sends this while it is being removed.
+        var withoutLeader = install(LEADER)
+                .setNotification(InstallSnapshotRequestProto.NotificationProto.getDefaultInstance())
+                .setLastRaftConfigurationLogEntryProto(configuration(9, List.of(peer("n1", "127.0.0.1:1"))));
+        assertThat(rpc(LEADER).installSnapshot(withoutLeader.build()).getResult())
+                .isIn(InstallSnapshotResult.SNAPSHOT_UNAVAILABLE, InstallSnapshotResult.ALREADY_INSTALLED);
 
         assertAccepted(append(LEADER, 2, records(3, 1)));
         await().until(() -> highWatermark() == 2);

@@ -12,6 +12,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
@@ -243,7 +244,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         return installations.add(groupOf(request.getServerRequest()), () -> {
             try {
                 DivisionInfo replica = admit(caller, request.getServerRequest());
-                InstallSnapshotRequestProto reduced = withoutKnownMembers(request);
+                InstallSnapshotRequestProto reduced = withoutHarmfulConfiguration(request);
                 RaftMessages.check(reduced, replica.getCurrentTerm());
                 return CompletableFuture.completedFuture(server.installSnapshot(reduced));
             } catch (IOException e) {
@@ -253,15 +254,24 @@ final class PeerCalls implements PeerListener.Handshakes {
     }
 
     /**
-     * Removes the configuration from a request if this node already has it. Ratis 3.3.0 would otherwise clear the
-     * configuration briefly. An election that started in that window would conclude that this node is not a member, and
-     * close the group.
+     * Removes the configuration from a request in two cases that Ratis 3.3.0 mishandles.
+     *
+     * <ul>
+     *   <li>This node has it already. Ratis would clear the configuration briefly. An election that started in that
+     *       window would conclude that this node is not a member, and close the group.
+     *   <li>It removes the leader. Ratis would throw halfway, and then refuse all appends until the next restart. This
+     *       node gets such a configuration, or the one that replaces it, with the next entries or notifications.
+     * </ul>
      */
-    private InstallSnapshotRequestProto withoutKnownMembers(InstallSnapshotRequestProto request) throws IOException {
+    private InstallSnapshotRequestProto withoutHarmfulConfiguration(InstallSnapshotRequestProto request)
+            throws IOException {
         RaftConfiguration known =
                 server.getDivision(groupOf(request.getServerRequest())).getRaftConf();
-        return LogProtoUtils.toLogEntryProto(known, null, known.getLogEntryIndex())
-                        .equals(request.getLastRaftConfigurationLogEntryProto())
+        LogEntryProto sent = request.getLastRaftConfigurationLogEntryProto();
+        ByteString leader = request.getServerRequest().getRequestorId();
+        return sent.equals(LogProtoUtils.toLogEntryProto(known, null, known.getLogEntryIndex()))
+                        || sent.getConfigurationEntry().getPeersList().stream()
+                                .noneMatch(peer -> peer.getId().equals(leader))
                 ? request.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
                 : request;
     }

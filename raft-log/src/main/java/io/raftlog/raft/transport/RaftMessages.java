@@ -174,12 +174,6 @@ final class RaftMessages {
             requireIn("the term of the configuration", configuration.getTerm(), 0, install.getLeaderTerm());
             checkIndex("the index of the configuration", configuration.getIndex());
             checkConfiguration(configuration);
-            // Without the leader Ratis throws halfway, and then refuses all appends until the next restart.
-            ByteString leader = install.getServerRequest().getRequestorId();
-            require(
-                    configuration.getConfigurationEntry().getPeersList().stream()
-                            .anyMatch(peer -> peer.getId().equals(leader)),
-                    "the configuration lacks the leader");
         }
     }
 
