@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -58,7 +59,8 @@ final class IncomingAppend {
         }
         // Ratis keeps the entries that it has, whatever the request says about their content.
         int known = 0;
-        while (known < entries.size() && log.contains(TermIndex.valueOf(entries.get(known)))) {
+        while (known < entries.size()
+                && isInLog(entries.get(known).getTerm(), entries.get(known).getIndex())) {
             known++;
         }
         if (known == entries.size()) {
@@ -77,10 +79,17 @@ final class IncomingAppend {
     /** Whether the request passes Raft's own checks of the term and the previous entry (Raft §5.3). */
     private boolean fitsLog() {
         long first = request.getEntries(0).getIndex();
+        TermIndexProto previous = request.getPreviousLog();
         return request.getLeaderTerm() >= replica.getInfo().getCurrentTerm()
                 && first > log.getLastCommittedIndex()
                 && (first == appliedIndex + 1
-                        || (request.hasPreviousLog() && log.contains(TermIndex.valueOf(request.getPreviousLog()))));
+                        || (request.hasPreviousLog() && isInLog(previous.getTerm(), previous.getIndex())));
+    }
+
+    /** Cheaper than {@link RaftLog#contains}, whose argument Ratis interns in a global cache. */
+    private boolean isInLog(long term, long index) {
+        TermIndex stored = log.getTermIndex(index);
+        return stored != null && stored.getTerm() == term;
     }
 
     /** The entry without its data must fit into the write buffer of the Raft log; see {@link GroupProperties}. */

@@ -161,7 +161,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     @Override
     void onPeriodicCheck() {
         if (!recent.isEmpty() && group().isRunning()) {
-            recent.release(sentToAll(getLastAppliedTermIndex().getIndex()));
+            applied(getLastAppliedTermIndex().getIndex());
         }
     }
 

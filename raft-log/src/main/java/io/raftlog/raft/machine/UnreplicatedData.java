@@ -92,14 +92,16 @@ final class UnreplicatedData {
 
     /**
      * Copies the data of applied entries that still wait for a slow follower. Their requests are answered and no longer
-     * counted, but a small batch would retain the whole array of its request.
+     * counted, but a small batch would retain the whole array of its request. Data that is not on disk yet is left
+     * alone, because it is usually released right after its flush.
      */
     synchronized void detach(long applied) {
-        if (applied > copied) {
-            byIndex.subMap(copied, false, applied, true)
+        long upTo = Math.min(applied, onDisk);
+        if (upTo > copied) {
+            byIndex.subMap(copied, false, upTo, true)
                     .forEach((index, data) ->
                             byIndex.replace(index, data, UnsafeByteOperations.unsafeWrap(data.toByteArray())));
-            copied = applied;
+            copied = upTo;
         }
     }
 

@@ -39,6 +39,15 @@ class UnreplicatedDataTest {
     }
 
     @Test
+    void anEntryThatOnlyWaitsForThisDiskIsNotCopied() {
+        put(1, 1);
+
+        data.detach(1);
+
+        assertThat((Object) data.get(1)).isSameAs(TEN_BYTES);
+    }
+
+    @Test
     void unflushedEntriesStayInMemoryEvenAboveTheLimit() {
         put(1, 9);
 
