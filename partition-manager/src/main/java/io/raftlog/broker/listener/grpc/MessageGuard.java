@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.grpc;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -18,7 +19,6 @@ import io.raftlog.protocol.v1.BrokerGrpc;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -36,9 +36,6 @@ final class MessageGuard {
     private static final Set<String> WITH_RECORDS = Set.of(
             BrokerGrpc.getProduceMethod().getFullMethodName(),
             BrokerGrpc.getAppendCopiesMethod().getFullMethodName());
-
-    private static final ThreadLocal<WeakReference<byte[]>> BUFFERS =
-            ThreadLocal.withInitial(() -> new WeakReference<>(new byte[0]));
 
     private MessageGuard() {}
 
@@ -86,13 +83,12 @@ final class MessageGuard {
         }
 
         private Object parseWithinLimits(InputStream stream) throws IOException {
-            int size = stream.available();
-            byte[] bytes = buffer(size);
-            new DataInputStream(stream).readFully(bytes, 0, size);
+            byte[] bytes = new byte[stream.available()];
+            new DataInputStream(stream).readFully(bytes);
             var prototype = (Message) Objects.requireNonNull(
                     ((MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller()).getMessagePrototype());
             int entries = MessageEntries.count(
-                    CodedInputStream.newInstance(bytes, 0, size), prototype.getDescriptorForType(), ListEntries.MAX);
+                    CodedInputStream.newInstance(bytes), prototype.getDescriptorForType(), ListEntries.MAX);
             if (entries > ListEntries.MAX) {
                 return new Unreadable(Status.RESOURCE_EXHAUSTED.withDescription("a request has at most "
                         + ListEntries.MAX + " repeated or unknown fields; send fewer at a time"));
@@ -101,19 +97,10 @@ final class MessageGuard {
                 return new Unreadable(Status.UNAVAILABLE.withDescription("the node has no memory for a request of "
                         + entries + " entries now; the limit is max.in.flight.bytes"));
             }
-            return prototype.getParserForType().parseFrom(bytes, 0, size);
-        }
-
-        /** The parser copies what it keeps, so each thread reuses one array for all but the largest messages. */
-        private static byte[] buffer(int size) {
-            byte[] bytes = BUFFERS.get().get();
-            if (bytes == null || bytes.length < size) {
-                bytes = new byte[size];
-                if (size <= MAX_CONTROL_BYTES) {
-                    BUFFERS.set(new WeakReference<>(bytes));
-                }
-            }
-            return bytes;
+            CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+            // Batches are not copied. Other fields are, because long-lived state would retain the whole array.
+            in.enableAliasing(WITH_RECORDS.contains(method.getFullMethodName()));
+            return prototype.getParserForType().parseFrom(in);
         }
 
         private Unreadable unreadable(Throwable cause) {
