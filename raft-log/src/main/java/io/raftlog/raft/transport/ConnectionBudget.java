@@ -2,58 +2,92 @@ package io.raftlog.raft.transport;
 
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool.Slot;
 import java.io.IOException;
-import java.net.Socket;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
+import java.io.InterruptedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slot of an accepted connection, and the memory of the frame that it is reading. One small frame at a time is
- * admitted even if the pool is exhausted, so that heartbeats and votes never wait for the frames of other connections.
+ * The slot of an accepted connection, and the memory of the frame that it is reading. Votes and heartbeats share the
+ * connection with appends, and must always get through. So they are admitted even if the pool is exhausted, and the
+ * reader waits only briefly for the memory of other frames before it skips them.
  *
  * <p>Confined to the connection's reader thread, except for {@link #markActive} and {@link #isUsed}.
  */
 final class ConnectionBudget implements Frame.Memory {
-    /** How often a reader that waits for memory checks whether its socket was closed. */
-    private static final long POLL_NANOS = 100_000_000;
+    /** The longest wait for the memory of one frame. */
+    private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final Socket socket;
+    /**
+     * Each byte of a frame allows this much waiting. A vote has at most 16 MiB of appends ahead of it, so their waits add
+     * up to one more second. Nothing is skipped while the node takes 16 MiB per second.
+     */
+    private static final long WAIT_NANOS_PER_BYTE = 60;
+
+    /** The bytes of control frames that a connection may hold outside the pool's capacity. */
+    private static final int EXEMPT_BYTES = MemoryPool.SMALL_BYTES;
+
     private final Slot slot;
     private final MemoryPool memory;
     private final Runnable close;
+    private final List<Lease> exempt = new ArrayList<>();
     private @Nullable Lease reading;
-    private @Nullable Lease exempt;
+    private long allowedWaitNanos = MAX_WAIT_NANOS;
     private volatile boolean used;
 
     /** @param close closes the socket */
-    ConnectionBudget(Socket socket, Slot slot, MemoryPool memory, Runnable close) {
-        this.socket = socket;
+    ConnectionBudget(Slot slot, MemoryPool memory, Runnable close) {
         this.slot = slot;
         this.memory = memory;
         this.close = close;
     }
 
     @Override
-    public void reserve(int bytes, int total) throws IOException {
-        Lease lease = lease();
-        if (total + Frame.OVERHEAD_BYTES <= MemoryPool.SMALL_BYTES && (exempt == null || exempt.bytes() == 0)) {
-            exempt = lease;
-            lease.resize(total + Frame.OVERHEAD_BYTES);
-            return;
+    public boolean reserve(FrameKind kind, int bytes, int total) throws IOException {
+        if (reading == null) {
+            allowedWaitNanos = Math.min(MAX_WAIT_NANOS, allowedWaitNanos + total * WAIT_NANOS_PER_BYTE);
         }
-        Thread reader = Thread.currentThread();
-        var granted = new AtomicBoolean();
-        boolean immediate = lease.reserve(bytes + Frame.OVERHEAD_BYTES, total + Frame.OVERHEAD_BYTES, () -> {
-            granted.set(true);
-            LockSupport.unpark(reader);
-        });
-        while (!immediate && !granted.get()) {
-            if (socket.isClosed()) {
-                throw new IOException("the connection was closed while it waited for memory");
-            }
-            LockSupport.parkNanos(POLL_NANOS);
+        Lease lease = lease();
+        int frameBytes = total + Frame.OVERHEAD_BYTES;
+        if (memory.isScarce() && isExempt(kind, frameBytes)) {
+            exempt.add(lease);
+            lease.resize(frameBytes);
+            return true;
+        }
+        var granted = new CountDownLatch(1);
+        if (lease.reserve(bytes + Frame.OVERHEAD_BYTES, frameBytes, granted::countDown) || await(granted)) {
+            return true;
+        }
+        takeLease().release();
+        return false;
+    }
+
+    /**
+     * A small append may be the heartbeat of one group. But it may also have entries and wait for the disk, like a
+     * proposal, so these two kinds leave half of the exemption to the others.
+     */
+    private boolean isExempt(FrameKind kind, int frameBytes) {
+        exempt.removeIf(lease -> lease.bytes() == 0);
+        long held = frameBytes + exempt.stream().mapToLong(Lease::bytes).sum();
+        return (kind == FrameKind.APPEND || kind == FrameKind.PROPOSE)
+                ? frameBytes <= NodeBudgets.CONTROL_REQUEST_BYTES && held <= EXEMPT_BYTES / 2
+                : held <= EXEMPT_BYTES;
+    }
+
+    private boolean await(CountDownLatch granted) throws IOException {
+        long start = System.nanoTime();
+        try {
+            return granted.await(allowedWaitNanos, TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for memory");
+        } finally {
+            allowedWaitNanos = Math.max(0, allowedWaitNanos - (System.nanoTime() - start));
         }
     }
 

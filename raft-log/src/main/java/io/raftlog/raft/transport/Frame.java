@@ -70,12 +70,32 @@ record Frame(FrameKind kind, long call, Payload payload) {
 
     /** Accounts for the buffer of a frame while it is read. */
     interface Memory {
-        Memory UNLIMITED = (bytes, total) -> {};
+        Memory UNLIMITED = (kind, bytes, total) -> true;
 
-        /** Blocks until the buffer of a payload of {@code total} bytes may grow to {@code bytes}. */
-        void reserve(int bytes, int total) throws IOException;
+        /**
+         * Lets the buffer of a payload of {@code total} bytes grow to {@code bytes}. May block.
+         *
+         * @return false if there is no memory; the frame then has none left
+         */
+        boolean reserve(FrameKind kind, int bytes, int total) throws IOException;
 
         default void received(int bytes) {}
+    }
+
+    /** A frame was skipped for lack of memory. The next frame can be read. */
+    static final class SkippedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        private final long call;
+
+        SkippedException(long call, int bytes) {
+            super("this node has no memory for a frame of " + bytes + " bytes now");
+            this.call = call;
+        }
+
+        long call() {
+            return call;
+        }
     }
 
     /** Creates a frame whose payload is text in UTF-8. */
@@ -122,30 +142,31 @@ record Frame(FrameKind kind, long call, Payload payload) {
         }
         FrameKind kind = FrameKind.ofId(in.readByte());
         long call = in.readLong();
-        return new Frame(
-                kind,
-                call,
-                new Payload.Bytes(UnsafeByteOperations.unsafeWrap(payload(in, length - HEADER_BYTES, memory))));
+        byte[] payload = payload(in, kind, call, length - HEADER_BYTES, memory);
+        return new Frame(kind, call, new Payload.Bytes(UnsafeByteOperations.unsafeWrap(payload)));
     }
 
     /** Reads the payload into a buffer that grows as data arrives, because the declared length cannot be trusted. */
-    private static byte[] payload(DataInputStream in, int length, Memory memory) throws IOException {
-        int size = Math.min(length, INITIAL_BUFFER_BYTES);
-        memory.reserve(size, length);
-        byte[] payload = new byte[size];
-        for (int filled = 0; filled < length; ) {
-            if (filled == size) {
-                size = (int) Math.min(length, size * GROWTH_FACTOR);
-                memory.reserve(size, length);
-                payload = Arrays.copyOf(payload, size);
+    private static byte[] payload(DataInputStream in, FrameKind kind, long call, int length, Memory memory)
+            throws IOException {
+        byte[] payload = {};
+        int filled = 0;
+        do {
+            int size = (int) Math.min(length, Math.max(INITIAL_BUFFER_BYTES, filled * GROWTH_FACTOR));
+            if (!memory.reserve(kind, size, length)) {
+                in.skipNBytes(length - filled);
+                throw new SkippedException(call, length);
             }
-            int read = in.read(payload, filled, size - filled);
-            if (read < 0) {
-                throw new EOFException("the connection ended within a frame");
+            payload = Arrays.copyOf(payload, size);
+            while (filled < size) {
+                int read = in.read(payload, filled, size - filled);
+                if (read < 0) {
+                    throw new EOFException("the connection ended within a frame");
+                }
+                memory.received(read);
+                filled += read;
             }
-            memory.received(read);
-            filled += read;
-        }
+        } while (filled < length);
         return payload;
     }
 

@@ -87,10 +87,11 @@ final class FrameSocket implements Closeable {
         }
     }
 
-    private static void checkHandshakeSize(int bytes, int total) throws IOException {
+    private static boolean checkHandshakeSize(FrameKind kind, int bytes, int total) throws IOException {
         if (total > Handshake.MAX_BYTES) {
             throw new IOException("a handshake of " + total + " bytes exceeds " + Handshake.MAX_BYTES);
         }
+        return true;
     }
 
     FrameWriter writer() {

@@ -122,7 +122,7 @@ final class PeerListener implements Closeable {
                     continue;
                 }
                 connections.put(socket, UNIDENTIFIED);
-                var budget = new ConnectionBudget(socket, slot.get(), budgets.peerFrames(), close);
+                var budget = new ConnectionBudget(slot.get(), budgets.peerFrames(), close);
                 DaemonThreads.start("raft-calls-" + socket.getPort(), () -> serve(socket, budget));
                 if (closed) {
                     closeQuietly(socket);
@@ -151,7 +151,13 @@ final class PeerListener implements Closeable {
                     LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
                     continue;
                 }
-                Frame request = frames.read(budget);
+                Frame request;
+                try {
+                    request = frames.read(budget);
+                } catch (Frame.SkippedException e) {
+                    replies.write(failed(e.call(), e.toString()));
+                    continue;
+                }
                 budget.markActive();
                 if (request.kind() == FrameKind.STREAM) {
                     budget.takeLease().release();

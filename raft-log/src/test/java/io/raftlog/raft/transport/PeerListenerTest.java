@@ -3,6 +3,7 @@ package io.raftlog.raft.transport;
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.DaemonThreads;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -129,14 +131,45 @@ class PeerListenerTest {
                 }
             });
         }
-        await().until(() -> budgets.peerFrames().usage().waiting() > 0);
+        await().until(() -> budgets.peerFrames().usage().refused() > 0);
 
         for (int bytes : new int[] {100, 2 << 20, 17 << 20}) {
-            assertThat(node.call(FrameKind.APPEND, new Frame.Payload.Bytes(ByteString.copyFrom(new byte[bytes]))))
-                    .succeedsWithin(DEADLINE);
+            // A leader repeats a refused append too.
+            await().atMost(DEADLINE)
+                    .ignoreException(ExecutionException.class)
+                    .until(() -> node.call(FrameKind.APPEND, zeros(bytes)).get() != null);
         }
         assertThat(peakBytes.get()).isLessThan(budgets.peerFrames().capacity() + Frame.MAX_BYTES + (1 << 20));
         await().until(() -> budgets.peerFrames().usage().evicted() > 0);
+    }
+
+    @Test
+    void votesAndHeartbeatsPassTheAppendsThatFindNoMemory() throws Exception {
+        int entryBytes = 1_000;
+        PeerListener listener = listen((kind, payload) ->
+                payload.size() == entryBytes ? new CompletableFuture<>() : CompletableFuture.completedFuture(zeros(0)));
+        PeerConnection node = node(listener);
+        MemoryPool memory = budgets.peerFrames();
+        assertThat(memory.lease(this).reserve(memory.capacity(), 0, () -> {}))
+                .as("the overdraft")
+                .isTrue();
+        memory.lease(this).resize(memory.capacity());
+
+        CompletableFuture<ByteString> large = node.call(FrameKind.APPEND, LARGE);
+        CompletableFuture<ByteString> groupHeartbeat = node.call(FrameKind.APPEND, zeros(300));
+        for (int i = 0; i < 100; i++) {
+            node.call(FrameKind.APPEND, zeros(entryBytes));
+        }
+
+        assertThat(node.call(FrameKind.VOTE, zeros(100))).succeedsWithin(DEADLINE);
+        assertThat(node.call(FrameKind.HEARTBEAT, zeros(24_000))).succeedsWithin(DEADLINE);
+        assertThat(groupHeartbeat).succeedsWithin(DEADLINE);
+        assertThat(large).failsWithin(DEADLINE).withThrowableThat().withMessageContaining("no memory");
+        assertThat(memory.usedBytes()).isLessThanOrEqualTo(2 * memory.capacity() + MemoryPool.SMALL_BYTES);
+    }
+
+    private static Frame.Payload zeros(int bytes) {
+        return new Frame.Payload.Bytes(ByteString.copyFrom(new byte[bytes]));
     }
 
     @Test
