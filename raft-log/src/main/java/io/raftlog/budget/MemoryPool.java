@@ -1,18 +1,20 @@
 package io.raftlog.budget;
 
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * {@link Lease}, and each lease has an owner, usually the caller's address.
  *
  * <ul>
- *   <li><b>Fairness.</b> The next grant goes to the owner that would then hold the least (max-min fairness), and to
- *       that owner's smallest request.
+ *   <li><b>Fairness.</b> The next grant goes to the owner that would then hold the least (max-min fairness).
  *   <li><b>Reserve.</b> The last eighth of the capacity is for small leases, and for owners that hold little.
  *   <li><b>Overdraft.</b> One lease at a time, the one that has waited longest, is granted outside the capacity. So
  *       partial requests cannot deadlock, and large ones cannot starve.
@@ -50,14 +51,12 @@ public final class MemoryPool {
      *
      * @param waiting the number of leases that wait now
      * @param evicted the number of leases evicted since the start
-     * @param refused the number of failed {@link Lease#tryAcquire} calls since the start
+     * @param refused the number of failed {@link Lease#tryAcquire} calls and abandoned waits since the start
      */
     public record Usage(long capacity, long usedBytes, int waiting, long evicted, long refused) {}
 
-    /** The leases of one owner. It exists while any of them holds or waits for bytes. */
+    /** The totals of one owner. It exists while any lease of the owner holds or waits for bytes. */
     private static final class Account {
-        private final TreeSet<Lease> waiting = new TreeSet<>(
-                Comparator.<Lease>comparingLong(lease -> lease.target).thenComparingLong(lease -> lease.ticket));
         private long bytes;
         private int leases;
     }
@@ -66,28 +65,22 @@ public final class MemoryPool {
     private final long headroom;
     private final Executor checks;
     private final Map<Object, Account> accounts = new HashMap<>();
-    private final Set<Account> waitingAccounts = new HashSet<>();
-
     /** The leases that hold or wait for bytes, oldest first. */
     private final Set<Lease> leases = new LinkedHashSet<>();
-
     /** The leases that wait, in order of arrival. */
     private final Set<Lease> waiting = new LinkedHashSet<>();
+    /** The callbacks that run as soon as the lock is released. */
+    private final Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
 
     private @Nullable Lease overdraft;
     private long usedBytes;
-
-    /** The bytes of evicted leases that are not released yet. */
-    private long evictedBytes;
-
-    private long tickets;
     private long evictions;
     private long refusals;
-
     /** The number of checks that remain if nobody waits. A check is scheduled whenever this is positive. */
     private int remainingChecks;
 
     private volatile boolean scarce;
+    private volatile boolean backedUp;
 
     /** @param capacity in bytes */
     public MemoryPool(long capacity) {
@@ -114,12 +107,20 @@ public final class MemoryPool {
      * @param onEviction must lead to the lease's release, usually by closing the connection
      */
     public Lease lease(Object owner, Runnable onEviction) {
-        return new Lease(owner, onEviction);
+        return lease(owner, onEviction, () -> false);
+    }
+
+    /**
+     * @param paused whether the node's back-pressure keeps the caller from making progress; the lease is then not
+     *     stalled. Called under the pool's lock
+     */
+    public Lease lease(Object owner, Runnable onEviction, BooleanSupplier paused) {
+        return new Lease(owner, onEviction, paused);
     }
 
     /** Creates an empty lease for the node's own work. It is never evicted. */
     public Lease lease(Object owner) {
-        return new Lease(owner, null);
+        return new Lease(owner, null, () -> false);
     }
 
     public long capacity() {
@@ -135,30 +136,36 @@ public final class MemoryPool {
         return scarce;
     }
 
+    /** Returns whether pinned leases held more than a quarter of the capacity at the latest check. */
+    public boolean isBackedUp() {
+        return backedUp;
+    }
+
     public synchronized Usage usage() {
         return new Usage(capacity, usedBytes, waiting.size(), evictions, refusals);
     }
 
     /** The memory of one request, response or frame. It can be used again after its release. Thread-safe. */
-    public final class Lease implements AutoCloseable {
+    public final class Lease {
         private final Object owner;
-        private final AtomicLong transferred = new AtomicLong();
         private final @Nullable Runnable onEviction;
-        private @Nullable Account account;
-        private volatile long bytes;
+        private final BooleanSupplier paused;
+        private final AtomicLong transferred = new AtomicLong();
 
+        private volatile long bytes;
+        private volatile boolean pinned;
+        private @Nullable Account account;
         /** The size that this lease waits for; 0 if it does not wait. */
         private long target;
 
-        private long ticket;
         private Runnable onResume = () -> {};
         private int idleChecks;
-        private boolean pinned;
         private boolean evicted;
 
-        private Lease(Object owner, @Nullable Runnable onEviction) {
+        private Lease(Object owner, @Nullable Runnable onEviction, BooleanSupplier paused) {
             this.owner = owner;
             this.onEviction = onEviction;
+            this.paused = paused;
         }
 
         public long bytes() {
@@ -167,74 +174,65 @@ public final class MemoryPool {
 
         /**
          * Grows the lease to at least {@code needed} bytes, or waits. While memory is scarce it grows to {@code total}
-         * at once, so that leases which wait for more never hold over half of the capacity.
+         * at once, so that incomplete leases never hold over half of the capacity.
          *
          * @param total the final size of the request
          * @param onResume runs when the wait ends, because the bytes are granted or the lease is released
          * @return false if the lease waits
          */
         public boolean reserve(long needed, long total, Runnable onResume) {
-            if (needed <= bytes) {
-                return true;
-            }
-            List<Runnable> callbacks = new ArrayList<>();
-            boolean granted;
-            synchronized (MemoryPool.this) {
-                if (target > 0) {
-                    return false;
-                }
-                if (waiting.isEmpty() && usedBytes + needed - bytes <= capacity / 2) {
-                    setBytes(needed);
-                    return true;
-                }
-                startWaiting(Math.max(needed, total));
-                grantWaiting(callbacks);
-                granted = target == 0;
-                if (!granted) {
-                    this.onResume = onResume;
-                    startChecks(callbacks);
-                }
-            }
-            callbacks.forEach(Runnable::run);
-            return granted;
+            return needed <= bytes
+                    || update(() -> {
+                        if (waiting.isEmpty() && usedBytes + needed - bytes <= capacity / 2) {
+                            setBytes(needed);
+                        } else if (target == 0) {
+                            target = Math.max(needed, total);
+                            waiting.add(this);
+                            grantWaiting();
+                            if (target > 0) {
+                                this.onResume = onResume;
+                                open();
+                                startChecks();
+                            }
+                        }
+                        return target == 0;
+                    });
         }
 
-        /** Adds all {@code more} bytes or none, without waiting. An empty pool grants any amount. */
+        /**
+         * Adds all {@code more} bytes or none, without waiting. Any amount is granted while the pool holds no more than
+         * stalled leases may keep, so no amount is refused forever.
+         */
         public boolean tryAcquire(long more) {
-            List<Runnable> callbacks = new ArrayList<>();
-            synchronized (MemoryPool.this) {
-                if (usedBytes == 0 || fits(bytes + more, waiting.isEmpty())) {
+            return update(() -> {
+                if (usedBytes <= maxStalledBytes() || fits(bytes + more, waiting.isEmpty())) {
                     setBytes(bytes + more);
                     return true;
                 }
                 refusals++;
-                startChecks(callbacks);
-            }
-            callbacks.forEach(Runnable::run);
-            return false;
+                startChecks();
+                return false;
+            });
         }
 
         /**
          * Sets the size without waiting, for bytes that are in memory already. Beyond the pool's headroom, the oldest
-         * leases of the largest owner are evicted at once.
+         * leases of the largest owner are evicted at once. Has no effect while the lease waits.
          */
         public void resize(long size) {
-            if (size == bytes) {
-                return;
+            if (size != bytes) {
+                update(() -> {
+                    if (target == 0) {
+                        setBytes(size);
+                        grantWaiting();
+                    }
+                    if (pooledBytes() > capacity) {
+                        evictBeyondHeadroom(this);
+                        startChecks();
+                    }
+                    return true;
+                });
             }
-            List<Runnable> callbacks = new ArrayList<>();
-            synchronized (MemoryPool.this) {
-                if (target > 0) {
-                    return;
-                }
-                setBytes(size);
-                grantWaiting(callbacks);
-                if (pooledBytes() > capacity) {
-                    evictBeyondHeadroom(this, callbacks);
-                    startChecks(callbacks);
-                }
-            }
-            callbacks.forEach(Runnable::run);
         }
 
         /** Reports bytes that were received from the caller or sent to it. */
@@ -242,36 +240,29 @@ public final class MemoryPool {
             transferred.addAndGet(transferredBytes);
         }
 
-        /** Exempts the lease from eviction, because closing the connection would no longer free its memory. */
+        /** Exempts the lease from eviction, because closing the connection would not free its memory. */
         public void pin() {
-            synchronized (MemoryPool.this) {
-                pinned = true;
-            }
+            pinned = true;
         }
 
         public void unpin() {
-            synchronized (MemoryPool.this) {
-                pinned = false;
-            }
+            pinned = false;
         }
 
         /** Releases all bytes and ends the wait, if any. Idempotent. */
         public void release() {
-            List<Runnable> callbacks = new ArrayList<>();
-            synchronized (MemoryPool.this) {
-                stopWaiting(callbacks);
+            update(() -> {
+                if (target > 0) {
+                    refusals++;
+                    stopWaiting();
+                }
                 setBytes(0);
-                grantWaiting(callbacks);
-            }
-            callbacks.forEach(Runnable::run);
+                grantWaiting();
+                return true;
+            });
         }
 
-        @Override
-        public void close() {
-            release();
-        }
-
-        private Account openAccount() {
+        private Account open() {
             if (account == null) {
                 account = accounts.computeIfAbsent(owner, first -> new Account());
                 account.leases++;
@@ -280,19 +271,11 @@ public final class MemoryPool {
             return account;
         }
 
-        private long ownerBytes() {
-            Account known = account == null ? accounts.get(owner) : account;
-            return known == null ? 0 : known.bytes;
-        }
-
         private void setBytes(long size) {
-            Account open = openAccount();
-            long change = size - bytes;
+            Account open = open();
+            open.bytes += size - bytes;
+            usedBytes += size - bytes;
             bytes = size;
-            open.bytes += change;
-            usedBytes += change;
-            evictedBytes += evicted ? change : 0;
-            scarce = usedBytes > capacity / 2 || !waiting.isEmpty();
             if (size == 0) {
                 leases.remove(this);
                 if (--open.leases == 0) {
@@ -305,24 +288,7 @@ public final class MemoryPool {
             }
         }
 
-        private void startWaiting(long size) {
-            target = size;
-            ticket = tickets++;
-            openAccount().waiting.add(this);
-            waitingAccounts.add(openAccount());
-            waiting.add(this);
-            scarce = true;
-        }
-
-        private void stopWaiting(List<Runnable> callbacks) {
-            if (target == 0) {
-                return;
-            }
-            Account open = openAccount();
-            open.waiting.remove(this);
-            if (open.waiting.isEmpty()) {
-                waitingAccounts.remove(open);
-            }
+        private void stopWaiting() {
             waiting.remove(this);
             callbacks.add(onResume);
             onResume = () -> {};
@@ -330,34 +296,53 @@ public final class MemoryPool {
             idleChecks = 0;
         }
 
+        /** The bytes that the owner would hold if this lease had the given size. */
+        private long ownerBytesAt(long size) {
+            Account known = account == null ? accounts.get(owner) : account;
+            return (known == null ? 0 : known.bytes) + size - bytes;
+        }
+
+        private long ownerBytes() {
+            return ownerBytesAt(bytes);
+        }
+
         /** @param isNext whether it is this lease's turn; out of turn only leases that may use the reserve fit */
         private boolean fits(long size, boolean isNext) {
-            long more = size - bytes;
-            boolean mayUseReserve = size <= SMALL_BYTES || ownerBytes() + more <= capacity / 16;
-            return mayUseReserve
-                    ? pooledBytes() + more <= capacity
-                    : isNext && pooledBytes() + more <= capacity - capacity / 8;
+            long pooled = pooledBytes() + size - bytes;
+            boolean mayUseReserve = size <= SMALL_BYTES || ownerBytesAt(size) <= capacity / 16;
+            return mayUseReserve ? pooled <= capacity : isNext && pooled <= capacity - capacity / 8;
         }
 
         private boolean isEvictable() {
             return onEviction != null && !pinned && !evicted && bytes > 0;
         }
 
-        /** Counts one check, and returns whether the lease is stalled. */
-        private boolean check() {
-            if (target > 0 || transferred.get() > bytes / MIN_PROGRESS_DIVISOR) {
+        private void countCheck() {
+            idleChecks++;
+            if (target > 0 || transferred.get() > bytes / MIN_PROGRESS_DIVISOR || paused.getAsBoolean()) {
                 transferred.set(0);
-                idleChecks = 0;
+                idleChecks = 1;
             }
-            return ++idleChecks > STALL_CHECKS;
         }
 
-        private void evict(List<Runnable> callbacks) {
+        private void evict() {
             evicted = true;
-            evictedBytes += bytes;
             evictions++;
-            callbacks.add(onEviction == null ? () -> {} : onEviction);
+            callbacks.add(Objects.requireNonNull(onEviction));
         }
+    }
+
+    /** Makes a change under the lock, then runs the callbacks that it has caused. Returns the change's result. */
+    private boolean update(BooleanSupplier change) {
+        boolean result;
+        synchronized (this) {
+            result = change.getAsBoolean();
+            scarce = usedBytes > capacity / 2 || !waiting.isEmpty();
+        }
+        for (Runnable callback = callbacks.poll(); callback != null; callback = callbacks.poll()) {
+            callback.run();
+        }
+        return result;
     }
 
     /** The bytes that count against the capacity. */
@@ -365,27 +350,35 @@ public final class MemoryPool {
         return usedBytes - (overdraft == null ? 0 : overdraft.bytes);
     }
 
-    private void grantWaiting(List<Runnable> callbacks) {
-        for (Lease next = nextGrant(); next != null; next = nextGrant()) {
-            long size = next.target;
-            next.stopWaiting(callbacks);
-            next.setBytes(size);
+    /** Stalled leases may keep this much, so that overload alone does not disconnect slow callers. */
+    private long maxStalledBytes() {
+        return capacity / 4;
+    }
+
+    private long bytesOf(Predicate<Lease> filter) {
+        return leases.stream().filter(filter).mapToLong(Lease::bytes).sum();
+    }
+
+    private void grantWaiting() {
+        while (!waiting.isEmpty()) {
+            Lease next = nextGrant();
+            if (next == null) {
+                return;
+            }
+            next.setBytes(next.target);
+            next.stopWaiting();
         }
     }
 
     private @Nullable Lease nextGrant() {
-        if (waiting.isEmpty()) {
-            return null;
-        }
         if (overdraft != null && overdraft.target > 0) {
             return overdraft;
         }
         Lease fairest = null;
         Lease outOfTurn = null;
-        for (Account account : waitingAccounts) {
-            Lease first = account.waiting.first();
-            fairest = fairer(first, fairest);
-            outOfTurn = first.fits(first.target, false) ? fairer(first, outOfTurn) : outOfTurn;
+        for (Lease lease : waiting) {
+            fairest = fairer(fairest, lease);
+            outOfTurn = lease.fits(lease.target, false) ? fairer(outOfTurn, lease) : outOfTurn;
         }
         if (fairest != null && fairest.fits(fairest.target, true)) {
             return fairest;
@@ -397,64 +390,59 @@ public final class MemoryPool {
         return overdraft;
     }
 
-    private static Lease fairer(Lease one, @Nullable Lease other) {
-        if (other == null) {
-            return one;
-        }
-        long difference =
-                (one.ownerBytes() + one.target - one.bytes) - (other.ownerBytes() + other.target - other.bytes);
-        return difference < 0 || (difference == 0 && one.ticket < other.ticket) ? one : other;
+    private static Lease fairer(@Nullable Lease earlier, Lease later) {
+        return earlier == null || later.ownerBytesAt(later.target) < earlier.ownerBytesAt(earlier.target)
+                ? later
+                : earlier;
     }
 
-    private void evictBeyondHeadroom(Lease newest, List<Runnable> callbacks) {
-        while (pooledBytes() - evictedBytes > capacity + headroom) {
-            Lease victim = null;
-            for (Lease lease : leases) {
-                if (lease != newest
-                        && lease.isEvictable()
-                        && (victim == null || lease.ownerBytes() > victim.ownerBytes())) {
-                    victim = lease;
-                }
-            }
+    private void evictBeyondHeadroom(Lease newest) {
+        long max = capacity + headroom;
+        while (pooledBytes() > max && pooledBytes() - bytesOf(lease -> lease.evicted) > max) {
+            Lease victim = leases.stream()
+                    .filter(lease -> lease != newest && lease.isEvictable())
+                    .reduce((older, newer) -> newer.ownerBytes() > older.ownerBytes() ? newer : older)
+                    .orElse(null);
             if (victim == null) {
                 return;
             }
-            victim.evict(callbacks);
+            victim.evict();
         }
     }
 
     /** A refused caller does not wait here, so the checks go on long enough to free memory for its retry. */
-    private void startChecks(List<Runnable> callbacks) {
+    private void startChecks() {
         if (remainingChecks == 0) {
-            callbacks.add(() -> checks.execute(this::evictStalled));
+            scheduleCheck();
         }
         remainingChecks = 2 * STALL_CHECKS;
     }
 
-    /** Stalled leases may keep a quarter of the capacity, so that overload alone does not disconnect slow callers. */
-    private void evictStalled() {
-        List<Runnable> callbacks = new ArrayList<>();
-        synchronized (this) {
-            List<Lease> stalled = new ArrayList<>();
-            for (Lease lease : leases) {
-                if (lease.isEvictable() && lease.check()) {
-                    stalled.add(lease);
-                }
-            }
-            stalled.sort(Comparator.comparingLong(Lease::ownerBytes)
-                    .thenComparingLong(Lease::bytes)
-                    .reversed());
-            long stalledBytes = stalled.stream().mapToLong(Lease::bytes).sum();
-            for (Lease lease : stalled) {
-                if (stalledBytes > capacity / 4 || (lease == overdraft && !waiting.isEmpty())) {
-                    stalledBytes -= lease.bytes;
-                    lease.evict(callbacks);
-                }
-            }
+    private void scheduleCheck() {
+        callbacks.add(() -> checks.execute(() -> update(() -> {
+            evictStalled();
             if (!waiting.isEmpty() || --remainingChecks > 0) {
-                checks.execute(this::evictStalled);
+                scheduleCheck();
+            }
+            return true;
+        })));
+    }
+
+    private void evictStalled() {
+        backedUp = bytesOf(lease -> lease.pinned) > capacity / 4;
+        leases.stream().filter(Lease::isEvictable).forEach(Lease::countCheck);
+        List<Lease> stalled = leases.stream()
+                .filter(lease -> lease.isEvictable() && lease.idleChecks > STALL_CHECKS)
+                .sorted(Comparator.comparingLong(Lease::ownerBytes)
+                        .thenComparingLong(Lease::bytes)
+                        .reversed())
+                .toList();
+        long stalledBytes = stalled.stream().mapToLong(Lease::bytes).sum();
+        for (Lease lease : stalled) {
+            if (stalledBytes > maxStalledBytes() || lease == overdraft) {
+                stalledBytes -= lease.bytes;
+                lease.evict();
             }
         }
-        callbacks.forEach(Runnable::run);
     }
 }

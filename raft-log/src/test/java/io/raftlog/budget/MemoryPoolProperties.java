@@ -163,6 +163,23 @@ class MemoryPoolProperties {
         assertThat(slow.evicted).as("holds less than a quarter").isFalse();
     }
 
+    @Property(tries = 50, seed = "4")
+    void aCallerThatCannotWaitGetsAnyAmountWhenItRetries(@ForAll long seed) {
+        var random = new Random(seed);
+        var simulation = new Simulation();
+        for (int stalled = random.nextInt(20); stalled >= 0; stalled--) {
+            int total = 1 + random.nextInt(2 * MIB);
+            simulation.request("stalled", total, total);
+        }
+        Lease fetch = simulation.pool.lease("reader");
+        int bytes = 1 + random.nextInt(LARGEST);
+
+        for (int attempt = 0; !fetch.tryAcquire(bytes); attempt++) {
+            assertThat(attempt).as("attempts").isLessThan(100);
+            simulation.check(1);
+        }
+    }
+
     @Property(tries = 50, seed = "3")
     void bytesThatCannotWaitEvictTheOldestLeasesOfTheLargestOwner(@ForAll long seed) {
         var random = new Random(seed);

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +44,11 @@ public final class FetchHandler {
      */
     static final int MAX_MIN_BYTES = FetchRound.MAX_PARTITION_BYTES / 2;
 
+    private static final Refusal NO_MEMORY = new Refusal(
+            ErrorCode.BUSY,
+            "this node's memory for fetch responses is exhausted",
+            "try again shortly; the limit is fetch.memory.bytes");
+
     private final Routing routing;
     private final MemoryPool memory;
     private final int maxBytes;
@@ -54,8 +60,8 @@ public final class FetchHandler {
 
     /**
      * @param memory limits the records that were read and are still being sent
-     * @param maxBytes the limit of one response, whatever the request says
-     * @param executor the maximum size of one response, even if the request allows more
+     * @param maxBytes the maximum size of one response, even if the request allows more
+     * @param executor runs the further rounds of a fetch that has waited
      * @param random chooses the partition that is served first
      */
     public FetchHandler(
@@ -125,7 +131,8 @@ public final class FetchHandler {
     /**
      * Like {@link #find}, but for SDK clients: reads the records into memory and omits those of open and aborted
      * transactions. The first partition is chosen at random, and each partition returns at least one batch while the
-     * reply has room. All partitions fail with BUSY if the fetch memory is exhausted.
+     * reply has room. A partition that finds no fetch memory is left for the next fetch. It fails with BUSY if the reply
+     * is still empty, so that the client backs off.
      */
     public CompletableFuture<FetchReply<ByteBuffer>> read(FetchRequest request) {
         return read(request, memory.lease(this));
@@ -133,6 +140,7 @@ public final class FetchHandler {
 
     /** @param lease the caller's lease in the pool of responses; released when the reply is closed */
     public CompletableFuture<FetchReply<ByteBuffer>> read(FetchRequest request, Lease lease) {
+        int first = randomStart(request);
         return handle(
                 new FetchRequest(
                         request.maxWait(),
@@ -140,35 +148,32 @@ public final class FetchHandler {
                         request.maxBytes(),
                         request.targets(),
                         Isolation.READ_COMMITTED),
-                new FetchRound.Order(randomStart(request), false),
-                found -> readAll(found, lease));
+                new FetchRound.Order(first, false),
+                found -> readAll(found, first, lease));
     }
 
-    private static FetchReply<ByteBuffer> readAll(FetchReply<StoredBatches> found, Lease lease) {
+    private static FetchReply<ByteBuffer> readAll(FetchReply<StoredBatches> found, int first, Lease lease) {
         try (found) {
-            long bytes = found.partitions().stream()
-                    .mapToLong(partition -> partition.batches().sizeInBytes())
-                    .sum();
-            if (bytes > 0 && !lease.tryAcquire(bytes)) {
-                return readAll(
-                        refuseAll(
-                                found.partitions().stream()
-                                        .map(Fetched::partition)
-                                        .toList(),
-                                new Refusal(
-                                        ErrorCode.BUSY,
-                                        "this node's memory for fetch responses is exhausted",
-                                        "try again shortly; the limit is fetch.memory.bytes")),
-                        lease);
+            List<Fetched<StoredBatches>> partitions = new ArrayList<>(found.partitions());
+            for (int i = 0; i < partitions.size(); i++) {
+                int index = (first + i) % partitions.size();
+                partitions.set(index, withinMemory(partitions.get(index), lease));
             }
-            try {
-                return new FetchReply<>(
-                        found.partitions().stream().map(FetchHandler::read).toList(), lease::release);
-            } catch (RuntimeException | Error e) {
-                lease.release();
-                throw e;
-            }
+            return new FetchReply<>(partitions.stream().map(FetchHandler::read).toList(), lease::release);
+        } catch (RuntimeException | Error e) {
+            lease.release();
+            throw e;
         }
+    }
+
+    private static Fetched<StoredBatches> withinMemory(Fetched<StoredBatches> found, Lease lease) {
+        int bytes = found.batches().sizeInBytes();
+        if (bytes == 0 || lease.tryAcquire(bytes)) {
+            return found;
+        }
+        return lease.bytes() > 0
+                ? found.withBatches(StoredBatches.NONE)
+                : Fetched.withoutRecords(found.partition(), Optional.of(new RequestException(NO_MEMORY)), 0, 0);
     }
 
     /** Reads the batches into memory, without the records of aborted transactions. */

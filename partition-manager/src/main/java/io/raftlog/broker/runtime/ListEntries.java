@@ -16,6 +16,11 @@ public final class ListEntries {
 
     private ListEntries() {}
 
+    /** The number of entries that fit into the given memory, up to {@link #MAX}. */
+    public static int within(long bytes) {
+        return (int) Math.min(MAX, bytes / BYTES);
+    }
+
     /** The memory that entries take in addition to their bytes on the wire. */
     public static long bytes(int entries) {
         return BYTES * Math.max(0, entries);

@@ -198,6 +198,29 @@ class FetchHandlerTest {
     }
 
     @Test
+    void aFetchThatExceedsTheFreeMemoryReturnsSomePartitionsAndStarvesNone() {
+        for (int partition = 0; partition < 3; partition++) {
+            node.host(orders.partitionId(partition)).append(MemoryNode.batch(30_000));
+        }
+        node.fetchMemory.lease(this).resize(MemoryNode.FETCH_MEMORY - 40_000);
+
+        Set<Integer> served = new HashSet<>();
+        for (int i = 0; i < 20; i++) {
+            try (FetchReply<ByteBuffer> reply =
+                    handler.read(request(0, 1, 0, 1, 2)).join()) {
+                List<Integer> withRecords = IntStream.range(0, 3)
+                        .filter(partition -> bytes(reply, partition) > 0)
+                        .boxed()
+                        .toList();
+                assertThat(withRecords).hasSize(1);
+                served.addAll(withRecords);
+            }
+        }
+
+        assertThat(served).hasSize(3);
+    }
+
+    @Test
     void zeroCopyRecordsNeedNoBudgetAndAreRetainedUntilTheReplyIsClosed() {
         first.append(MemoryNode.batch(100));
         assertThat(node.fetchMemory.lease(this).tryAcquire(MemoryNode.FETCH_MEMORY))

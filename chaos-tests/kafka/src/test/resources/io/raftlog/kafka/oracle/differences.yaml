@@ -23,7 +23,7 @@
 
 - subject: lists in a request
   kafka: accepts a million entries in each list, and answers every repetition of a group, a config resource, a transactional id or a partition's offset or producers
-  raftlog: closes the connection above 100,000 entries in a request or 32,768 in one list, and if a response would exceed a sixteenth of the heap. It answers only the first few repetitions, and describes the configs of at most 2,000 groups at a time
+  raftlog: closes the connection above 100,000 entries in a request (fewer in one above 1.5 MB, but at least 10,000) or 32,768 in one list, and if a response would exceed a sixteenth of the heap. It answers only the first few repetitions, and describes the configs of at most 2,000 groups at a time
   reason: a small request must not exhaust the heap ([design](design/budgets.md#requests-that-have-arrived))
 
 - subject: regular expressions

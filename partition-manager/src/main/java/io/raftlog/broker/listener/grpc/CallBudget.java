@@ -13,7 +13,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class CallBudget extends ServerStreamTracer {
     /** What a call needs from its connection. */
     interface Connection {
-        Lease newRequest();
+        /** @param paused whether the call's handler keeps the caller from making progress */
+        Lease newRequest(BooleanSupplier paused);
 
         /** Counts the received bytes of a message, and pauses the connection if they do not fit. */
         void reserve(Lease lease, long received, long total);
@@ -59,6 +62,9 @@ final class CallBudget extends ServerStreamTracer {
 
     /** The leases of the messages that no handler has taken over, oldest first. */
     private final Queue<Lease> requests = new ConcurrentLinkedQueue<>();
+
+    /** The messages that wait for a quorum. The handler may request no more meanwhile, which is not the caller's fault. */
+    private final AtomicInteger retained = new AtomicInteger();
 
     private final AtomicLong responseBytes = new AtomicLong();
     private volatile Context.@Nullable CancellableContext context;
@@ -94,7 +100,11 @@ final class CallBudget extends ServerStreamTracer {
         Lease request = requests.poll();
         if (request != null) {
             request.pin();
-            done.whenComplete((result, failure) -> request.release());
+            retained.incrementAndGet();
+            done.whenComplete((result, failure) -> {
+                retained.decrementAndGet();
+                request.release();
+            });
         }
         return done;
     }
@@ -103,16 +113,19 @@ final class CallBudget extends ServerStreamTracer {
     boolean tryCountEntries(int entries) {
         long bytes = ListEntries.bytes(entries - ListEntries.FREE);
         Lease request = requests.peek();
-        boolean granted = request != null && request.tryAcquire(bytes);
-        if (request != null && !granted && entries <= ListEntries.CONTROL) {
-            request.resize(request.bytes() + bytes);
-            granted = true;
+        if (request == null) {
+            return false;
         }
-        if (request != null && !requests.contains(request)) {
+        if (entries <= ListEntries.CONTROL) {
+            request.resize(request.bytes() + bytes);
+        } else if (!request.tryAcquire(bytes)) {
+            return false;
+        }
+        if (!requests.contains(request)) {
             request.release(); // The call has ended meanwhile.
             return false;
         }
-        return granted;
+        return true;
     }
 
     /** Counts the payload of a DATA frame, which may contain parts of several messages. */
@@ -133,7 +146,7 @@ final class CallBudget extends ServerStreamTracer {
 
     private void receivedBody(int bytes) {
         if (receiving == null) {
-            receiving = connection.newRequest();
+            receiving = connection.newRequest(() -> retained.get() > 0);
             requests.add(receiving);
         }
         filled += bytes;

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -96,7 +97,9 @@ final class CallLimits {
         private final Lease backlog;
 
         private @Nullable Http2Connection http2;
-        private @Nullable Lease awaited;
+        /** Whether the socket is not read, because a message waits for memory. The pools read this on any thread. */
+        private volatile boolean paused;
+
         private long writtenSinceFlush;
         private int callsInTurn;
         private boolean flooding;
@@ -155,7 +158,7 @@ final class CallLimits {
                             .admit(slot.address(), this::abort)
                             .orElseThrow(() ->
                                     Http2Exception.streamError(stream, Http2Error.REFUSED_STREAM, "too many calls")),
-                    budgets.responses().lease(slot.address(), this::abort),
+                    budgets.responses().lease(slot.address(), this::abort, this::isPausedByQuorum),
                     streaming);
             if (!streaming) {
                 call.expireWith(channel.eventLoop().schedule(call::timeOut, timeout.toMillis(), TimeUnit.MILLISECONDS));
@@ -175,23 +178,32 @@ final class CallLimits {
         }
 
         @Override
-        public Lease newRequest() {
-            return budgets.requests().lease(slot.owner(), this::abort);
+        public Lease newRequest(BooleanSupplier handlerPaused) {
+            return budgets.requests()
+                    .lease(slot.owner(), this::abort, () -> handlerPaused.getAsBoolean() || isPausedByQuorum());
+        }
+
+        /**
+         * A pause stops all calls of the connection. It ends by itself if batches that wait for a quorum have the
+         * memory. Otherwise paused connections may be waiting for each other, and only an eviction helps.
+         */
+        private boolean isPausedByQuorum() {
+            return paused && budgets.requests().isBackedUp();
         }
 
         @Override
         public void reserve(Lease lease, long received, long total) {
-            if (awaited != null) {
+            if (paused) {
                 // These bytes came with the read that paused the connection.
                 lease.resize(Math.max(lease.bytes(), received));
             } else if (!lease.reserve(received, total, () -> channel.eventLoop().execute(this::resume))) {
-                awaited = lease;
+                paused = true;
                 channel.config().setAutoRead(false);
             }
         }
 
         private void resume() {
-            awaited = null;
+            paused = false;
             channel.config().setAutoRead(true);
         }
 
@@ -203,7 +215,7 @@ final class CallLimits {
         /** Netty's HTTP/2 handler requests another read after each one, even if auto-read is off. */
         @Override
         public void read(ChannelHandlerContext context) {
-            if (awaited == null) {
+            if (!paused) {
                 context.read();
             }
         }

@@ -21,16 +21,19 @@ final class BulkRequest {
     /** Each entry of an administrative request is a proposal or a description. */
     private static final int INLINE_ADMIN_ENTRIES = 64;
 
+    /** A request and its entries take at most this much, like the largest request that is allowed by default. */
+    private static final long MAX_BYTES = 32 << 20;
+
     private final RequestContext context;
     private final Frame frame;
-    private final int maxEntries;
+    private final int entriesEstimate;
     private final CompletableFuture<Void> disconnected = new CompletableFuture<>();
 
-    /** @param maxEntries an upper bound for the request's entries */
-    BulkRequest(RequestContext context, Frame frame, int maxEntries) {
+    /** @param entriesEstimate an upper bound for the request's entries */
+    BulkRequest(RequestContext context, Frame frame, int entriesEstimate) {
         this.context = context;
         this.frame = frame;
-        this.maxEntries = maxEntries;
+        this.entriesEstimate = entriesEstimate;
     }
 
     /** The number of entries up to which a network thread handles a request; negative if it never does. */
@@ -55,7 +58,10 @@ final class BulkRequest {
      */
     CompletableFuture<Reply> start(KafkaApis apis, AppendOrder order, Consumer<String> onUnreadable) {
         long baseBytes = frame.memory().bytes();
-        long bytes = baseBytes + ListEntries.bytes(maxEntries - ListEntries.FREE);
+        // The entries of a very large request may add an eighth, which suffices for the partitions of a produce
+        // request.
+        int maxEntries = ListEntries.within(Math.max(MAX_BYTES - baseBytes, baseBytes / 8));
+        long bytes = baseBytes + ListEntries.bytes(Math.min(entriesEstimate, maxEntries) - ListEntries.FREE);
         var reserved = new CompletableFuture<Void>();
         if (frame.memory().reserve(bytes, bytes, () -> reserved.complete(null))) {
             reserved.complete(null);
@@ -66,7 +72,7 @@ final class BulkRequest {
                     }
                     RequestParser.Parsed parsed;
                     try {
-                        parsed = RequestParser.parse(context, frame.bytes(), ListEntries.MAX);
+                        parsed = RequestParser.parse(context, frame.bytes(), maxEntries);
                     } catch (RuntimeException e) {
                         onUnreadable.accept(String.valueOf(e.getMessage()));
                         return CompletableFuture.completedFuture(Reply.CLOSE);
@@ -81,6 +87,8 @@ final class BulkRequest {
         CompletableFuture<Reply> reply = apis.handle(List.of(request)).get(0);
         if (request.endsWithConnection()) {
             disconnected.thenRun(() -> reply.cancel(false));
+        } else if (!reply.isDone()) {
+            frame.memory().pin();
         }
         return reply.exceptionally(request::failed);
     }

@@ -203,11 +203,11 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private Received parseBody(RequestContext context, Frame frame) {
         int maxInline = BulkRequest.inlineEntries(context.header.apiKey());
         // An entry has at least one byte, and so has the length of a list.
-        int entries = Math.min(ListEntries.MAX, frame.bytes().remaining());
+        int entries = frame.bytes().remaining();
         try {
             RequestParser.Parsed parsed = RequestParser.parse(context, frame.bytes(), maxInline);
             entries = parsed.entries();
-            if (tryCount(frame, entries)) {
+            if (entries <= maxInline && tryCount(frame, entries)) {
                 return new Received(context, new KafkaRequest(context, parsed.body(), order), null, frame);
             }
         } catch (RequestParser.TooManyEntriesException e) {
@@ -315,7 +315,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             CompletableFuture<Reply> reply = replies.get(i);
             inFlight.add(new InFlight(started.get(i), reply));
             if (!reply.isDone()) {
-                if (started.get(i).context().header.apiKey() == ApiKeys.PRODUCE) {
+                KafkaRequest request = started.get(i).request();
+                if (request != null && !request.endsWithConnection()) {
                     started.get(i).frame().memory().pin();
                 }
                 reply.whenCompleteAsync((done, failure) -> advance(context), context.executor());
@@ -442,16 +443,15 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         if (context.channel().config().isAutoRead() != mayRead) {
             context.channel().config().setAutoRead(mayRead);
         }
-        // The client has not stalled if this node keeps its next request from arriving.
-        frames.setPinned(!mayRead && awaitsQuorum());
+        frames.setAwaitsQuorum(!mayRead && awaitsQuorum());
     }
 
     /** A bulk request does not count, because it may wait for the memory that the next request holds. */
     private boolean awaitsQuorum() {
         InFlight oldest = inFlight.peekFirst();
         return oldest != null
-                && oldest.received().bulk() == null
-                && oldest.received().context().header.apiKey() == ApiKeys.PRODUCE
+                && oldest.received().request() != null
+                && oldest.received().request().key() == ApiKeys.PRODUCE
                 && !oldest.reply().isDone();
     }
 

@@ -65,7 +65,8 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     private @Nullable Lease exempt;
 
     private boolean waiting;
-    private boolean pinned;
+    /** Read by the pool, on any thread. */
+    private volatile boolean awaitsQuorum;
 
     /**
      * @param maxBytes the size limit of one request; a longer request closes the connection, as in Kafka
@@ -98,17 +99,9 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         return waiting;
     }
 
-    /** Sets whether the incomplete request, if there is one, is exempt from eviction. */
-    void setPinned(boolean pin) {
-        if (lease == null || pin == pinned) {
-            return;
-        }
-        pinned = pin;
-        if (pin) {
-            lease.pin();
-        } else {
-            lease.unpin();
-        }
+    /** Sets whether the connection is paused until a batch has its quorum. None of its requests is stalled meanwhile. */
+    void setAwaitsQuorum(boolean awaitsQuorum) {
+        this.awaitsQuorum = awaitsQuorum;
     }
 
     /** See {@link MemoryPool#isScarce}. */
@@ -156,7 +149,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
 
     private Lease lease(ChannelHandlerContext context) {
         if (lease == null) {
-            lease = memory.lease(slot.owner(), () -> context.fireUserEventTriggered(EVICTED));
+            lease = memory.lease(slot.owner(), () -> context.fireUserEventTriggered(EVICTED), () -> awaitsQuorum);
         }
         return lease;
     }
@@ -211,7 +204,6 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         filled += bytes;
         lease(context).progress(bytes);
         if (filled == length) {
-            setPinned(false);
             Frame complete = new Frame(ByteBuffer.wrap(frame), lease(context));
             frame = EMPTY;
             filled = 0;

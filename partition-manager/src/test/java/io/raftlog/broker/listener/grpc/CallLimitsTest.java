@@ -19,6 +19,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.raftlog.broker.AnyMethod;
+import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
 import java.io.EOFException;
@@ -30,7 +31,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -42,11 +47,25 @@ class CallLimitsTest {
     private static final Duration LONG_TIMEOUT = Duration.ofHours(1);
     private static final String UNARY = "test.Service/Ask";
     private static final String ECHO = "test.Service/Echo";
+    private static final String APPEND = "test.Service/Append";
     private static final int RESPONSE_BYTES = 100_000;
 
-    /** Has 4 MB for requests and 1 MB for responses. */
-    private final NodeBudgets budgets = NodeBudgets.of(
-            64 << 20, Integer.MAX_VALUE, new NodeBudgets.Settings(4_000_000, 1_000_000, 0, Integer.MAX_VALUE));
+    private final Queue<Runnable> checks = new ConcurrentLinkedQueue<>();
+    private final NodeBudgets slots = NodeBudgets.of(64 << 20, Integer.MAX_VALUE, NodeBudgets.Settings.DEFAULT);
+    private final NodeBudgets budgets = new NodeBudgets(
+            new MemoryPool(4_000_000, 8_000_000, checks::add),
+            new MemoryPool(1_000_000, 8_000_000, checks::add),
+            slots.peerFrames(),
+            slots.kafkaConnections(),
+            slots.grpcConnections(),
+            slots.grpcCalls(),
+            slots.peerConnections(),
+            slots.httpConnections());
+
+    /** Completes when the first message of an {@link #APPEND} call is handled. */
+    private final CompletableFuture<Void> appending = new CompletableFuture<>();
+
+    private final CompletableFuture<Void> quorum = new CompletableFuture<>();
 
     private final EventLoopGroup network = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private @Nullable Server server;
@@ -75,11 +94,7 @@ class CallLimitsTest {
         serve(SHORT_TIMEOUT);
         try (RawHttp2 caller = connect(1 << 20)) {
             caller.begin(1, UNARY);
-            caller.send(
-                    RawHttp2.DATA,
-                    0,
-                    1,
-                    ByteBuffer.allocate(20).putInt(1, 1 << 20).array());
+            caller.send(RawHttp2.DATA, 0, 1, beginningOf(1 << 20));
 
             assertThat(caller.next(RawHttp2.RST_STREAM).stream()).isEqualTo(1);
             awaitNothingHeld();
@@ -94,7 +109,9 @@ class CallLimitsTest {
                 stalled.call(1 + 2 * call, UNARY, number(RESPONSE_BYTES));
             }
 
+            await().atMost(DEADLINE).until(() -> budgets.responses().usedBytes() > 30L * RESPONSE_BYTES);
             assertServed(4);
+            runChecks();
             assertThatThrownBy(() -> stalled.next(RawHttp2.DATA))
                     .isInstanceOfAny(EOFException.class, SocketException.class);
         }
@@ -113,15 +130,20 @@ class CallLimitsTest {
                 stalled.get(i).send(RawHttp2.DATA, 0, 1 + 2 * call, part);
             }
         }
-        await().atMost(DEADLINE).until(() -> budgets.requests().usedBytes() >= 30L * part.length);
+        await().atMost(DEADLINE).until(() -> budgets.requests().usedBytes() >= 30L * 2 * (part.length - 5));
         Lease rest = budgets.requests().lease(this);
         rest.resize(2_000_000);
         for (RawHttp2 connection : stalled) {
             connection.begin(7, ECHO);
             connection.send(RawHttp2.DATA, 0, 7, part);
         }
-        await().atMost(DEADLINE).until(() -> budgets.requests().usage().waiting() > 0);
+        await().atMost(DEADLINE).until(() -> budgets.requests().usage().waiting() == stalled.size() - 1);
         rest.release();
+
+        await().atMost(DEADLINE).until(() -> {
+            runChecks();
+            return budgets.requests().usedBytes() <= budgets.requests().capacity() / 4;
+        });
 
         assertServed(1_200_000);
 
@@ -139,11 +161,7 @@ class CallLimitsTest {
         held.forEach(lease -> lease.reserve(3_500_000, 3_500_000, () -> {}));
         try (RawHttp2 caller = connect(1 << 20)) {
             caller.begin(1, ECHO);
-            caller.send(
-                    RawHttp2.DATA,
-                    0,
-                    1,
-                    ByteBuffer.allocate(16).putInt(1, 1 << 20).array());
+            caller.send(RawHttp2.DATA, 0, 1, beginningOf(1 << 20));
             await().atMost(DEADLINE).until(() -> budgets.requests().usage().waiting() == 1);
             caller.begin(3, ECHO);
 
@@ -154,6 +172,75 @@ class CallLimitsTest {
             await().atMost(DEADLINE).until(() -> budgets.grpcCalls().usage().open() == 2);
         }
         awaitNothingHeld();
+    }
+
+    @Test
+    void aStreamIsNotStalledWhileItsBatchWaitsForAQuorum() throws Exception {
+        serve(LONG_TIMEOUT);
+        MemoryPool memory = budgets.requests();
+        memory.lease(this).resize(2_100_000);
+        try (RawHttp2 producer = connect(1 << 20)) {
+            producer.begin(1, APPEND);
+            producer.send(RawHttp2.DATA, 0, 1, RawHttp2.message(number(7)));
+            producer.send(RawHttp2.DATA, 0, 1, beginningOf(1_200_000));
+            assertThat(appending).succeedsWithin(DEADLINE);
+            await().atMost(DEADLINE).until(() -> memory.usedBytes() > 3_300_000);
+
+            assertThat(evictionsAfterARefusal()).isZero();
+            quorum.complete(null);
+            assertThat(evictionsAfterARefusal()).isOne();
+        }
+    }
+
+    @Test
+    void aPausedConnectionIsNotStalledWhileThePoolWaitsForAQuorum() throws Exception {
+        serve(LONG_TIMEOUT);
+        Lease batches = budgets.requests().lease(this);
+        batches.resize(2_100_000);
+        batches.pin();
+        try (RawHttp2 producer = connect(1 << 20)) {
+            for (int stream : new int[] {1, 3, 5}) {
+                producer.begin(stream, APPEND);
+                producer.send(RawHttp2.DATA, 0, stream, beginningOf(1_200_000));
+            }
+            await().atMost(DEADLINE).until(() -> budgets.requests().usage().waiting() == 1);
+
+            assertThat(evictionsAfterARefusal()).isZero();
+            batches.unpin();
+            assertThat(evictionsAfterARefusal()).isPositive();
+        }
+    }
+
+    @Test
+    void aBatchKeepsItsMemoryAfterADisconnect() throws Exception {
+        serve(LONG_TIMEOUT);
+        try (RawHttp2 producer = connect(1 << 20)) {
+            producer.begin(1, APPEND);
+            producer.send(RawHttp2.DATA, 0, 1, RawHttp2.message(number(7)));
+            assertThat(appending).succeedsWithin(DEADLINE);
+        }
+        await().atMost(DEADLINE).until(() -> budgets.grpcCalls().usage().open() == 0);
+
+        assertThat(budgets.requests().usedBytes()).isPositive();
+        quorum.complete(null);
+        awaitNothingHeld();
+    }
+
+    private long evictionsAfterARefusal() {
+        MemoryPool memory = budgets.requests();
+        assertThat(memory.lease(this).tryAcquire(memory.capacity())).isFalse();
+        runChecks();
+        return memory.usage().evicted();
+    }
+
+    private void runChecks() {
+        for (int i = 0; i < 10 && !checks.isEmpty(); i++) {
+            checks.remove().run();
+        }
+    }
+
+    private static byte[] beginningOf(int messageBytes) {
+        return ByteBuffer.allocate(16).putInt(1, messageBytes).array();
     }
 
     @Test
@@ -242,7 +329,13 @@ class CallLimitsTest {
                 .addMethod(AnyMethod.of(UNARY, MethodDescriptor.MethodType.UNARY), respond())
                 .addMethod(
                         AnyMethod.of(ECHO, MethodDescriptor.MethodType.BIDI_STREAMING),
-                        ServerCalls.asyncBidiStreamingCall(CallLimitsTest::echo))
+                        ServerCalls.asyncBidiStreamingCall(out -> stream(out, out::onNext)))
+                .addMethod(
+                        AnyMethod.of(APPEND, MethodDescriptor.MethodType.BIDI_STREAMING),
+                        ServerCalls.asyncBidiStreamingCall(out -> stream(out, batch -> {
+                            CallBudget.current().retainRequestUntil(quorum);
+                            appending.complete(null);
+                        })))
                 .build();
         server = new CallLimits(budgets, List.of(service), timeout)
                 .install(NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)))
@@ -260,11 +353,11 @@ class CallLimitsTest {
         });
     }
 
-    private static StreamObserver<byte[]> echo(StreamObserver<byte[]> out) {
+    private static StreamObserver<byte[]> stream(StreamObserver<byte[]> out, Consumer<byte[]> handler) {
         return new StreamObserver<>() {
             @Override
             public void onNext(byte[] message) {
-                out.onNext(message);
+                handler.accept(message);
             }
 
             @Override

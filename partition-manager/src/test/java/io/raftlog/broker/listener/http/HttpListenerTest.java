@@ -165,6 +165,18 @@ class HttpListenerTest {
     }
 
     @Test
+    void anUnreadResponseIsCountedUntilItsConnectionCloses() throws Exception {
+        listener.serve("/large", () -> CompletableFuture.completedFuture(HttpPage.text(200, "x".repeat(16 << 20))));
+
+        try (Socket socket = new Socket("127.0.0.1", listener.address().port())) {
+            socket.getOutputStream().write(GOOD.replace("/page", "/large").getBytes(US_ASCII));
+            await().until(() -> budgets.responses().usedBytes() >= 16 << 20);
+        }
+
+        await().until(() -> budgets.responses().usedBytes() == 0);
+    }
+
+    @Test
     @Slow("waits for the request timeout of the listener")
     void anIncompleteRequestTimesOut() throws Exception {
         assertThat(send("GET /page HTTP/1.1\r\nHost:")).isEmpty();

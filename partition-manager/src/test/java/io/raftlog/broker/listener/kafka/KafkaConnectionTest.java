@@ -30,11 +30,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -51,6 +54,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.DescribeLogDirsRequest;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.ProduceRequest;
@@ -68,10 +72,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests a Kafka connection at the byte level, over an embedded channel. */
 class KafkaConnectionTest {
     private static final int OTHER = 2;
+    private static final int MAX_REQUEST_BYTES = 32 << 20;
     private static final String STARTING = "starting";
 
     private final ServingGate gate = new ServingGate();
-    private final KafkaApis apis = new KafkaApis(new Api(Authorizer.ALLOW_ALL, gate, NodeMeter.NONE), () -> 1);
+    private Executor bulkThread = Runnable::run;
+    private final KafkaApis apis = new KafkaApis(
+            new Api(Authorizer.ALLOW_ALL, gate, NodeMeter.NONE), () -> 1, task -> bulkThread.execute(task));
     private final Queue<Runnable> checks = new ArrayDeque<>();
     private final MemoryPool memory = new MemoryPool(1 << 20, 1 << 20, checks::add);
     private final MemoryPool responses = new MemoryPool(1 << 20, 1 << 20, checks::add);
@@ -188,6 +195,69 @@ class KafkaConnectionTest {
     }
 
     @Test
+    void requestsThatAreQueuedBehindABatchAreNotStalled() throws NodeStartException {
+        Producing producing = producing();
+        apis.serve(ApiKeys.METADATA, (context, request) -> new CompletableFuture<MetadataResponseData>());
+        producing.partition.holdBack = true;
+        connect(memory).writeInbound(producing.request(), metadata(), produce(producing.topic, 0, 300_000));
+
+        assertThat(memory.lease(this).tryAcquire(memory.capacity())).isFalse();
+        runChecks();
+
+        assertThat(memory.usage().evicted()).isZero();
+    }
+
+    @Test
+    void aLongPollIsEvictedForOthers() {
+        apis.register(ApiKeys.FETCH, () -> new KafkaEndpoint(ApiKeys.FETCH) {
+            @Override
+            public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
+                return new CompletableFuture<>();
+            }
+        });
+        var topic = new FetchTopic().setPartitions(Collections.nCopies(1_000, new FetchPartition()));
+        EmbeddedChannel client = connect(memory);
+        client.writeInbound(framed(new FetchRequest(new FetchRequestData().setTopics(List.of(topic)), (short) 12)));
+
+        assertThat(memory.lease(this).tryAcquire(memory.capacity())).isFalse();
+        runChecks();
+        client.runPendingTasks();
+
+        assertThat(client.isOpen()).isFalse();
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
+    void aRequestAndItsEntriesTakeNoMoreThanTheLargestRequest() {
+        apis.serve(ApiKeys.METADATA, (context, request) -> new CompletableFuture<MetadataResponseData>());
+        bulkThread = task -> {};
+        var topic = new MetadataRequestData.MetadataRequestTopic().setName("x".repeat(500));
+        var data = new MetadataRequestData().setTopics(Collections.nCopies(10_000, topic));
+
+        connect(memory).writeInbound(framed(new MetadataRequest(data, (short) 1)));
+
+        assertThat(memory.usedBytes()).isBetween(8_000_000L, (long) MAX_REQUEST_BYTES);
+    }
+
+    @Test
+    void aRequestForTheWholeNodeIsNotHandledOnTheNetworkThread() {
+        apis.serve(
+                ApiKeys.DESCRIBE_LOG_DIRS,
+                (context, request) -> CompletableFuture.completedFuture(new DescribeLogDirsResponseData()));
+        Queue<Runnable> tasks = new ArrayDeque<>();
+        bulkThread = tasks::add;
+        EmbeddedChannel client = connect(memory);
+
+        client.writeInbound(
+                framed(new DescribeLogDirsRequest(new DescribeLogDirsRequestData().setTopics(null), (short) 4)));
+        assertThat(client.outboundMessages()).isEmpty();
+
+        tasks.remove().run();
+        client.runPendingTasks();
+        assertThat(client.outboundMessages()).hasSize(1);
+    }
+
+    @Test
     void unreadResponsesAreCountedAndTheOldestAreEvicted() {
         var large = new MetadataResponseData();
         for (int i = 0; i < 1_000; i++) {
@@ -294,6 +364,10 @@ class KafkaConnectionTest {
         List<EmbeddedChannel> clients =
                 Stream.generate(() -> connect(memory)).limit(3).toList();
         clients.forEach(client -> client.writeInbound(framed(new MetadataRequest(data, (short) 1))));
+        runChecks();
+        assertThat(memory.usage().evicted())
+                .as("an eviction would free nothing")
+                .isZero();
         clients.get(0).close();
         assertThat(started).as("one within the capacity, and the overdraft").hasSize(2);
 
@@ -532,7 +606,7 @@ class KafkaConnectionTest {
 
     private EmbeddedChannel connect(MemoryPool shared) {
         Slot slot = RequestFramesTest.slot();
-        RequestFrames frames = new RequestFrames(shared, slot, 1 << 20);
+        RequestFrames frames = new RequestFrames(shared, slot, MAX_REQUEST_BYTES);
         return new EmbeddedChannel(
                 frames,
                 new KafkaConnection(apis, new ClientErrorLog(), frames, slot, responses, Duration.ofMinutes(10))) {
