@@ -14,7 +14,7 @@
   <description>What is installed: archive, Debian package, container image, and the list of what is in them.</description>
 
   <properties>
-    <!-- Whoever distributes the package sets this with -Ddeb.maintainer. The project has no mailbox. -->
+    <!-- A distributor of the package sets this with -Ddeb.maintainer. The project has no mailbox. -->
     <deb.maintainer>The raftlog authors &lt;maintainers@raftlog.invalid&gt;</deb.maintainer>
   </properties>
 

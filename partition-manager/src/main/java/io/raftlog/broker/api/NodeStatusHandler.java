@@ -69,6 +69,7 @@ public final class NodeStatusHandler {
                 .setPid(identity.pid())
                 .setReady(ready.getAsBoolean())
                 .setMetadataLeaderId(metadata.leaderId())
+                .setMetadataVersion(metadata.image().version())
                 .setClusterLevel(metadata.image().level())
                 .setNewestLevel(Format.NEWEST_LEVEL)
                 .setMaxHeapBytes(Runtime.getRuntime().maxMemory())

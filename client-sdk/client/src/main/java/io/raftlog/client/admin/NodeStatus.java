@@ -18,6 +18,7 @@ import java.util.OptionalInt;
  * @param newestLevel the highest level that this node supports
  * @param maxHeapBytes the maximum Java heap size
  * @param javaVersion the Java runtime version, such as 17.0.15
+ * @param metadataVersion the version of the node's copy of the metadata; lower than the leader's while the node lags
  */
 public record NodeStatus(
         int nodeId,
@@ -34,7 +35,8 @@ public record NodeStatus(
         int clusterLevel,
         int newestLevel,
         long maxHeapBytes,
-        String javaVersion) {
+        String javaVersion,
+        long metadataVersion) {
     public NodeStatus {
         replicas = List.copyOf(replicas);
         notices = List.copyOf(notices);

@@ -4,7 +4,8 @@ import java.time.Duration;
 
 /**
  * A timeout that restarts whenever the awaited processes make progress, so that slow processes are told from stuck
- * ones. A milestone always restarts it. CPU use restarts it only for a limited time, because a process can also spin.
+ * ones. A milestone always restarts it. Activity, such as CPU use, restarts it only for a limited time, because a
+ * stuck process can be active forever.
  *
  * <p>Pure: the caller passes all input. Confined to one thread.
  */
@@ -12,7 +13,7 @@ final class ProgressTimeout {
     /** CPU use counts as progress from 2% of a core on. The timers of a blocked JVM use less. */
     private static final int MIN_CPU_DIVISOR = 50;
 
-    /** For how many timeouts CPU use can make up for a missing milestone. */
+    /** For how many timeouts activity can make up for a missing milestone. */
     static final int MAX_TIMEOUTS = 10;
 
     private final long timeoutNanos;
@@ -23,6 +24,11 @@ final class ProgressTimeout {
 
     ProgressTimeout(Duration timeout) {
         this.timeoutNanos = timeout.toNanos();
+    }
+
+    /** Records activity other than CPU use. */
+    void recordActivity(long nowNanos) {
+        progressNanos = nowNanos;
     }
 
     /**

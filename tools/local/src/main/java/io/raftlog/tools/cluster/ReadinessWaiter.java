@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -28,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * contains the node's error message and the end of its log.
  *
  * <p>A node's milestones are that it listens, that it responds, each replica that it opens, and that it is ready. Before
- * it listens, it loads classes and recovers its logs, and only its CPU use shows progress. The progress of one node
- * extends the wait for all, because they wait for each other.
+ * it listens, it loads classes and recovers its logs, and only its CPU use shows progress. While it catches up with the
+ * metadata, its metadata version does. The progress of one node extends the wait for all, because they wait for each other.
  *
  * <p>Confined to one thread.
  */
@@ -47,6 +48,8 @@ final class ReadinessWaiter {
     private final long startNanos = System.nanoTime();
     /** The number of milestones that each node has reached, by node id. */
     private final Map<Integer, Integer> milestones = new HashMap<>();
+
+    private final Map<Integer, Long> metadataVersions = new HashMap<>();
 
     ReadinessWaiter(ClusterDirectory directory, String clusterId, List<ClusterState.Member> started) {
         this.directory = directory;
@@ -68,7 +71,7 @@ final class ReadinessWaiter {
             while (!pending.isEmpty()) {
                 client = client == null ? tryConnect() : client;
                 if (client != null) {
-                    pollAll(client, progress);
+                    pollAll(client, stall, progress);
                 }
                 failIfExited();
                 if (!pending.isEmpty()) {
@@ -86,10 +89,16 @@ final class ReadinessWaiter {
         }
     }
 
-    private void pollAll(RaftlogClient client, Consumer<LocalCluster.NodeReady> progress) {
+    private void pollAll(RaftlogClient client, ProgressTimeout stall, Consumer<LocalCluster.NodeReady> progress) {
         for (ClusterState.Member node : List.copyOf(pending)) {
             Optional<NodeStatus> status = fetchStatus(client, node);
-            status.ifPresent(known -> reached(node, RESPONDS + known.replicas().size()));
+            status.ifPresent(known -> {
+                reached(node, RESPONDS + known.replicas().size());
+                if (!Objects.equals(
+                        metadataVersions.put(node.id(), known.metadataVersion()), known.metadataVersion())) {
+                    stall.recordActivity(System.nanoTime());
+                }
+            });
             if (status.filter(NodeStatus::ready).isPresent()) {
                 reached(node, milestonesOf(node) + 1);
                 pending.remove(node);

@@ -30,6 +30,17 @@ class ProgressTimeoutTest {
                 .isEqualTo(ProgressTimeout.MAX_TIMEOUTS * TIMEOUT_SECONDS + 1);
     }
 
+    @Test
+    void activityExtendsTheWaitOnlyUpToTheLimit() {
+        var timeout = new ProgressTimeout(Duration.ofSeconds(TIMEOUT_SECONDS));
+        long limit = ProgressTimeout.MAX_TIMEOUTS * TIMEOUT_SECONDS;
+        for (long second = 0; second <= limit + 1; second++) {
+            long nowNanos = Duration.ofSeconds(second).toNanos();
+            timeout.recordActivity(nowNanos);
+            assertThat(timeout.hasExpired(0, Duration.ZERO, nowNanos)).isEqualTo(second > limit);
+        }
+    }
+
     /** Observes a process every second, and returns the second at which the timeout expires. */
     private static long expiry(LongUnaryOperator milestones, LongUnaryOperator cpuMs) {
         var timeout = new ProgressTimeout(Duration.ofSeconds(TIMEOUT_SECONDS));

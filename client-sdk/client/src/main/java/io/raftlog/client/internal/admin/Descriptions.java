@@ -146,7 +146,8 @@ public final class Descriptions {
                 node.getClusterLevel(),
                 node.getNewestLevel(),
                 node.getMaxHeapBytes(),
-                node.getJavaVersion());
+                node.getJavaVersion(),
+                node.getMetadataVersion());
     }
 
     static TransactionListing transaction(ListedTransaction wire) {

@@ -92,7 +92,8 @@ class JsonShapesTest {
                                     1,
                                     1,
                                     1 << 30,
-                                    "17.0.15")),
+                                    "17.0.15",
+                                    40)),
                             ""),
                     new ClusterDescription.Node(3, new NodeAddress("127.0.0.1", 9403), Optional.empty(), "refused")));
 
@@ -312,7 +313,8 @@ class JsonShapesTest {
                 1,
                 1,
                 1 << 30,
-                "17.0.15");
+                "17.0.15",
+                40);
         var one = new ClusterDescription(
                 "c1",
                 OptionalInt.of(2),
@@ -358,7 +360,8 @@ class JsonShapesTest {
                 1,
                 1,
                 1 << 30,
-                "17.0.15");
+                "17.0.15",
+                40);
         ClusterDescription one = new ClusterDescription(
                 "c1",
                 OptionalInt.of(2),
