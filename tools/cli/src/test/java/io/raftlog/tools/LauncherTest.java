@@ -22,10 +22,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the two launcher scripts, with stubs for java and mvn. */
 class LauncherTest {
     private static final Path TOOLS = Path.of("..").toAbsolutePath().normalize();
+    private static final int DO_NOT_RESTART = ExitCode.DO_NOT_RESTART.number();
 
     @TempDir
     Path folder;
@@ -157,6 +160,43 @@ class LauncherTest {
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).contains("Java 17 or newer is needed").contains("11.0.2");
+        assertThat(run(dist.resolve("bin/raftlog"), "server", "start").exitCode())
+                .isEqualTo(DO_NOT_RESTART);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "-XX:+NoSuchOption, NoSuchOption",
+        "-XX:+UseSerialGC, Multiple garbage collectors",
+        "-Xms128m -Xmx64m, maximum heap size",
+        "Xmx1g, Xmx1g"
+    })
+    void aNodeWhoseJvmRejectsAnOptionIsNotToBeRestarted(String options, String reason) throws Exception {
+        copy(TOOLS.resolve("src/main/dist/conf/server-jvm.options"), dist.resolve("conf/server-jvm.options"));
+        variables.put("JAVA_HOME", System.getProperty("java.home"));
+        variables.put("RAFTLOG_JAVA_OPTS", options);
+
+        Run run = run(dist.resolve("bin/raftlog"), "server", "start");
+
+        assertThat(run.exitCode()).isEqualTo(DO_NOT_RESTART);
+        assertThat(run.err()).contains("RAFTLOG_JAVA_OPTS", reason);
+    }
+
+    @Test
+    void aNodeWhoseJvmLacksMemoryIsToBeRestarted() throws Exception {
+        script(javaHome.resolve("bin/java"), "echo '# There is insufficient memory for the Java Runtime'; exit 1");
+
+        assertThat(run(dist.resolve("bin/raftlog"), "server", "start").exitCode())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void aCommandStartsOnlyOneJvm() throws Exception {
+        script(javaHome.resolve("bin/java"), "echo started >>'" + folder.resolve("starts") + "'");
+
+        run(dist.resolve("bin/raftlog"), "topic", "list");
+
+        assertThat(folder.resolve("starts")).hasContent("started");
     }
 
     @Test
@@ -168,7 +208,7 @@ class LauncherTest {
 
         assertThat(command.exitCode()).isEqualTo(1);
         assertThat(command.err()).contains("a dist/lib/raftlog-cli-0.jar\n", "a dist/lib/raftlog-cli-1.jar\n");
-        assertThat(node).isEqualTo(new Run(ExitCode.DO_NOT_RESTART.number(), "", command.err()));
+        assertThat(node).isEqualTo(new Run(DO_NOT_RESTART, "", command.err()));
     }
 
     @Test
@@ -183,6 +223,8 @@ class LauncherTest {
         Files.delete(javaHome.resolve("bin/java"));
 
         assertThat(run(dist.resolve("bin/raftlog"), "version").err()).contains("JAVA_HOME is " + javaHome);
+        assertThat(run(dist.resolve("bin/raftlog"), "server", "start").exitCode())
+                .isEqualTo(DO_NOT_RESTART);
     }
 
     @Test
