@@ -116,8 +116,10 @@ public record HealthView(
         }
         for (ClusterDescription.Node node : cluster.nodes()) {
             if (!node.reachable()) {
-                reasons.add(
-                        "node " + node.nodeId() + " (" + node.address() + ") is unreachable: " + node.unreachable());
+                reasons.add("node " + node.nodeId() + " (" + node.address() + ") is unreachable: " + node.unreachable()
+                        + (sendsHeartbeats(cluster, node.nodeId())
+                                ? "; other nodes receive its heartbeats: check the firewalls, and its listen and advertised"
+                                : ""));
             } else if (!node.status().map(NodeStatus::ready).orElse(false)) {
                 reasons.add("node " + node.nodeId() + " (" + node.address() + ") is "
                         + state(node.status().orElseThrow()));
@@ -126,6 +128,14 @@ public record HealthView(
         reasons.addAll(suspicions(cluster));
         reasons.addAll(notices(cluster, Severity.PROBLEM));
         return reasons;
+    }
+
+    /** A peer that has sent no heartbeat yet is not suspected either, so only an empty reason shows that it is alive. */
+    private static boolean sendsHeartbeats(ClusterDescription cluster, int nodeId) {
+        return cluster.nodes().stream()
+                .flatMap(node -> node.status().stream())
+                .flatMap(status -> status.peers().stream())
+                .anyMatch(peer -> peer.nodeId() == nodeId && peer.reason().isEmpty());
     }
 
     /**
