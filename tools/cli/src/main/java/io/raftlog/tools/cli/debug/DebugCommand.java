@@ -2,6 +2,7 @@ package io.raftlog.tools.cli.debug;
 
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.common.OwnerOnly;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -84,8 +86,6 @@ public final class DebugCommand {
         @Nullable
         Path data;
 
-        private final CompletableFuture<RaftlogClient> connected = new CompletableFuture<>();
-
         /** The command's output with {@code -o json}. */
         private record BundleView(String file, long bytes, List<Bundle.Missing> missing) {
             List<String> lines() {
@@ -100,13 +100,9 @@ public final class DebugCommand {
             Path file = stdio().directory().resolve(to == null ? Path.of(FILE_NAME.format(Instant.now())) : to);
             var bundle = new Bundle(global().timeout);
             bundle.add("system.txt", CreateBundle::system);
-            List<Bundle.Missing> missing;
-            try {
-                addCluster(bundle, addNodes(bundle));
-                missing = write(bundle, file);
-            } finally {
-                connected.thenAccept(RaftlogClient::close);
-            }
+            Callable<ClientConfig> ofNodes = addNodes(bundle);
+            addCluster(bundle, namedServers().isPresent() ? this::clientConfig : ofNodes);
+            List<Bundle.Missing> missing = write(bundle, file);
             output().print(new BundleView(file.toString(), Files.size(file), missing), BundleView::lines);
             return ExitCode.OK;
         }
@@ -182,26 +178,22 @@ public final class DebugCommand {
                     () -> NodeDiagnostics.redacted(node.data().resolveSibling("jvm.options")));
         }
 
-        private void addCluster(Bundle bundle, Callable<ClientConfig> ofNodes) {
-            Callable<RaftlogClient> client = Bundle.shared(() -> {
-                ClientConfig target = namedServers().isPresent() ? clientConfig() : ofNodes.call();
-                connected.complete(
-                        RaftlogClient.connect(target.withClientId("raftlog-cli").withRequestTimeout(stepTimeout())));
-                return connected.join();
-            });
-            Callable<ClusterDescription> nodes =
-                    Bundle.shared(() -> client.call().admin().describeCluster().get());
-            Callable<List<Topic>> topics =
-                    Bundle.shared(() -> client.call().admin().listTopics().get());
+        private void addCluster(Bundle bundle, Callable<ClientConfig> cluster) {
+            Callable<ClusterDescription> nodes = Bundle.shared(() -> query(cluster, Admin::describeCluster));
+            Callable<List<Topic>> topics = Bundle.shared(() -> query(cluster, Admin::listTopics));
             bundle.add("cluster/health.json", () -> Json.indented(HealthView.of(nodes.call(), topics.call())));
             bundle.add("cluster/nodes.json", () -> Json.indented(nodes.call()));
             bundle.add("cluster/topics.json", () -> Json.indented(topics.call()));
-            bundle.add(
-                    "cluster/groups.json",
-                    () -> Json.indented(client.call().admin().listGroups().get()));
-            bundle.add(
-                    "cluster/transactions.json",
-                    () -> Json.indented(client.call().admin().listTransactions().get()));
+            bundle.add("cluster/groups.json", () -> Json.indented(query(cluster, Admin::listGroups)));
+            bundle.add("cluster/transactions.json", () -> Json.indented(query(cluster, Admin::listTransactions)));
+        }
+
+        private <T> T query(Callable<ClientConfig> cluster, Function<Admin, CompletableFuture<T>> request)
+                throws Exception {
+            ClientConfig target = cluster.call().withClientId("raftlog-cli").withRequestTimeout(stepTimeout());
+            try (RaftlogClient client = RaftlogClient.connect(target)) {
+                return request.apply(client.admin()).get();
+            }
         }
 
         /** The timeout of a request or a program. It is shorter than the bundle's, so that its own error comes first. */
