@@ -128,7 +128,7 @@ final class AddressCheck {
             }
             findings.onProbe(port, probe(port, node.config().clusterId()));
         }
-        return findings.awaitsConfirmation() ? INTERVAL : CLIENT_PORT_INTERVAL;
+        return findings.hasFailingClientPort() ? INTERVAL : CLIENT_PORT_INTERVAL;
     }
 
     /** Connects to a client or Kafka port as a client does. Returns empty if the port's node responds. */

@@ -58,17 +58,38 @@ final class AddressFindings {
         }
     }
 
-    /** @param pings the number of pings that the node has sent in this incarnation */
-    private record Peer(Report report, long pings) {}
+    /** Consecutive probes of a port that have failed with the same cause. */
+    private static final class Failure {
+        Fault fault;
 
-    /**
-     * Consecutive failed probes of a port.
-     *
-     * @param confirmations the repetitions of the fault while the port's node was running
-     * @param pings the node's {@link Peer#pings} at the last probe
-     * @param withoutPing the number of probes since the node's last ping
-     */
-    private record Failure(Fault fault, int attempts, int confirmations, long pings, int withoutPing) {}
+        /** The repetitions of the fault while the port's node was running. */
+        int confirmations;
+
+        /** The number of these probes since the node's last ping. */
+        int probesWithoutPing = 1;
+
+        Failure(Fault fault) {
+            this.fault = fault;
+        }
+
+        void repeat(Fault latest, boolean ownPort) {
+            fault = latest;
+            if (ownPort || probesWithoutPing == 0) {
+                confirmations++;
+            } else if (probesWithoutPing >= MAX_PROBES_WITHOUT_PING) {
+                confirmations = 0;
+            }
+            probesWithoutPing++;
+        }
+
+        boolean isConfirmed() {
+            return confirmations >= fault.cause.minConfirmations;
+        }
+
+        boolean isRepeated() {
+            return confirmations > 0 || probesWithoutPing > 1;
+        }
+    }
 
     private final NodePort raft;
     private final long incarnation;
@@ -79,7 +100,9 @@ final class AddressFindings {
     /** The Raft ports of the other nodes, by node id. */
     private final Map<Integer, NodePort> members = new TreeMap<>();
 
-    private final Map<Integer, Peer> peers = new TreeMap<>();
+    /** The last ping of each other node. */
+    private final Map<Integer, Report> peers = new TreeMap<>();
+
     private final Map<NodePort, Failure> failures = new LinkedHashMap<>();
 
     /**
@@ -147,12 +170,15 @@ final class AddressFindings {
         if (!members.containsKey(nodeId)) {
             return;
         }
-        Peer before = peers.get(nodeId);
-        boolean restarted = before == null || before.report.incarnation != report.incarnation;
-        if (restarted) {
+        Report before = peers.put(nodeId, report);
+        if (before == null || before.incarnation != report.incarnation) {
             failures.keySet().removeIf(port -> port.nodeId() == nodeId);
         }
-        peers.put(nodeId, new Peer(report, before == null || restarted ? 1 : before.pings + 1));
+        failures.forEach((port, failure) -> {
+            if (port.nodeId() == nodeId) {
+                failure.probesWithoutPing = 0;
+            }
+        });
     }
 
     /** @param result empty if the port's node has responded */
@@ -163,32 +189,24 @@ final class AddressFindings {
             return;
         }
         Fault fault = result.get();
-        Peer peer = peers.get(port.nodeId());
-        long pings = peer == null ? 0 : peer.pings;
         Failure before = failures.get(port);
         if (before == null || before.fault.cause != fault.cause) {
-            failures.put(port, new Failure(fault, 1, 0, pings, 0));
-        } else if (isOwn(port) || pings != before.pings) {
-            failures.put(port, new Failure(fault, before.attempts + 1, before.confirmations + 1, pings, 0));
+            failures.put(port, new Failure(fault));
         } else {
-            int withoutPing = before.withoutPing + 1;
-            int confirmations = withoutPing < MAX_PROBES_WITHOUT_PING ? before.confirmations : 0;
-            failures.put(port, new Failure(fault, before.attempts + 1, confirmations, pings, withoutPing));
+            before.repeat(fault, isOwn(port));
         }
     }
 
-    /** Whether a client or Kafka port has begun to fail so recently that it should be probed again soon. */
-    synchronized boolean awaitsConfirmation() {
-        return failures.entrySet().stream()
-                .anyMatch(each -> each.getKey().kind() != Kind.RAFT
-                        && each.getValue().attempts <= each.getValue().fault.cause.minConfirmations);
+    /** Whether the last probe of any client or Kafka port has failed. */
+    synchronized boolean hasFailingClientPort() {
+        return clientPorts().stream().anyMatch(failures::containsKey);
     }
 
     /** @param admitted whether the cluster has accepted this node; until then, most nodes may still be down */
     synchronized List<StatusNotice> notices(boolean admitted) {
         List<StatusNotice> notices = new ArrayList<>();
         failures.forEach((port, failure) -> {
-            if (failure.confirmations < failure.fault.cause.minConfirmations) {
+            if (!failure.isConfirmed()) {
                 return;
             }
             if (isOwn(port)) {
@@ -205,8 +223,8 @@ final class AddressFindings {
     }
 
     private boolean isReportedByItsNode(NodePort port) {
-        Peer peer = peers.get(port.nodeId());
-        return peer != null && peer.report.failing.contains(port);
+        Report peer = peers.get(port.nodeId());
+        return peer != null && peer.failing.contains(port);
     }
 
     /**
@@ -254,7 +272,7 @@ final class AddressFindings {
                 port,
                 fault,
                 "node " + port.nodeId() + " runs, but node " + raft.nodeId() + " cannot connect to its " + port.label()
-                        + " at " + at(port, fault) + ": check the firewalls and " + keys,
+                        + " at " + at(port, fault) + ": check the firewalls, and " + keys,
                 "open the port in the firewalls between them, and compare " + keys + " of node " + port.nodeId()
                         + "; if its name has just got a new address, wait until this machine resolves it");
     }
@@ -273,7 +291,7 @@ final class AddressFindings {
         members.forEach((id, port) -> {
             Failure failure = failures.get(port);
             // A single failure is tolerated, because nodes that start together are briefly unreachable.
-            if (failure != null && failure.attempts > 1) {
+            if (failure != null && failure.isRepeated()) {
                 awaited.add("node " + id + " at " + at(port, failure.fault));
             }
         });
@@ -315,7 +333,7 @@ final class AddressFindings {
     }
 
     private Stream<NodePort> peerPorts() {
-        return peers.values().stream().flatMap(peer -> peer.report.ports.stream());
+        return peers.values().stream().flatMap(peer -> peer.ports.stream());
     }
 
     private NodeAddress raftAddress(NodePort port) {

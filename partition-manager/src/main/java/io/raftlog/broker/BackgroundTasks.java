@@ -134,7 +134,7 @@ final class BackgroundTasks implements AutoCloseable {
                 new HostedMetadataReplica(consensus.host(), storage.directory(), metadataGroupId, config),
                 other -> consensus.host().peers().probe(metadataGroupId, other));
         ReplicaCapacity capacity = ReplicaCapacity.now().atMost(config.storage().maxReplicas());
-        LOG.info("this node can hold {} replicas: its process may have {}", capacity.replicas(), capacity.limit());
+        LOG.info("this node can hold {} replicas; the limit is {}", capacity.replicas(), capacity.limit());
         return new Registration(
                 new RegisteredNode(
                         config.nodeId(),

@@ -83,9 +83,12 @@ class AddressFindingsTest {
                     .contains(setting);
             assertThat(notice.severity()).isEqualTo(Severity.PROBLEM);
         });
+        assertThat(findings.hasFailingClientPort()).isEqualTo(port != 9501);
+
         faults.clear();
         round();
         assertThat(findings.notices(admitted)).isEmpty();
+        assertThat(findings.hasFailingClientPort()).isFalse();
     }
 
     @Test
@@ -174,12 +177,10 @@ class AddressFindingsTest {
         for (int round = 0; round < 5; round++) {
             round();
             assertThat(findings.notices(admitted)).isEmpty();
-            assertThat(findings.awaitsConfirmation()).isTrue();
         }
         round();
 
         assertThat(findings.notices(admitted)).hasSize(1);
-        assertThat(findings.awaitsConfirmation()).isFalse();
     }
 
     /** A probe fails only if the node is down when it begins. Its result may arrive after the node has started again. */
