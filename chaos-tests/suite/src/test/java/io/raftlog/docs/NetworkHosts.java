@@ -25,9 +25,10 @@ import java.util.stream.Stream;
 
 /**
  * Simulates machines named rl1, rl2 and so on, using network, process and mount namespaces. Each machine's working
- * directory contains a raftlog archive with the real launcher, which runs the current build. Changes to {@code /etc}, {@code /opt},
- * {@code /usr/local} and {@code /var} are kept in memory, and discarded with the machine. Requires root; see
- * {@link #unavailable}.
+ * directory contains a raftlog archive with the real launcher, which runs the current build. Changes to {@code /etc},
+ * {@code /opt}, {@code /usr/local} and {@code /var} are kept in memory, and discarded with the machine. Only {@code
+ * /var/log} is in the test's directory, so that it can be read after a failure. Requires root; see {@link
+ * #unavailable}.
  *
  * <p>Confined to one thread.
  */
@@ -45,15 +46,20 @@ final class NetworkHosts implements AutoCloseable {
                 mount -t overlay overlay -o "lowerdir=/$folder,upperdir=$1/new/$folder,workdir=$1/work/$folder" "/$folder"
             done
             hostname "$2"
-            mkdir -p /etc/systemd/system /var/download
+            mkdir -p /etc/systemd/system /var/download "$1-log"
+            mount --bind "$1-log" /var/log
+            rm -rf /var/log/*
+            ln -s log/journal.txt /var/journal
             tar -czf /var/download/raftlog-0.1.0.tar.gz -C "$3" raftlog-0.1.0
             cp "$4" /usr/local/bin/systemctl
             echo "$2 is on"
             exec cat
             """;
 
-    /** A fake {@code systemctl} that supports only the commands used in docs/operations.md. It does not restart a
-     * node, but writes its exit status to {@code /var/raftlog.status}. */
+    /**
+     * A fake {@code systemctl} that supports only the commands used in docs/operations.md. It does not restart a node,
+     * but writes its exit status to {@code /var/raftlog.status}, and its output to {@code /var/journal}.
+     */
     private static final String SYSTEMCTL = """
             #!/bin/sh
             set -eu
@@ -91,7 +97,7 @@ final class NetworkHosts implements AutoCloseable {
     /** Returns the reason why machines cannot be simulated on this host, or empty if they can. */
     static Optional<String> unavailable() {
         return NodeCables.unavailable()
-                .or(() -> SystemTool.missingFor("creating machines", List.of("unshare", "nsenter", "mount")));
+                .or(() -> SystemTool.missingFor("creating machines", List.of("unshare", "nsenter", "mount", "curl")));
     }
 
     /** @param folder the directory for the machines' files */
@@ -245,11 +251,24 @@ final class NetworkHosts implements AutoCloseable {
         publishNames();
     }
 
+    /** Disconnects the machine: all its packets are lost, and no connection is closed. */
+    void pullCable(String machine) {
+        cables.pull(number(machine));
+    }
+
+    void plugCable(String machine) {
+        cables.plug(number(machine));
+    }
+
+    private static int number(String machine) {
+        return Integer.parseInt(machine.substring("rl".length()));
+    }
+
     /** Ends all processes of the machine, deletes its files, and starts a new machine with its name. */
     void replace(String machine) throws IOException {
         end(process(machine));
         Files.delete(folder.resolve(machine));
-        start(Integer.parseInt(machine.substring(2)));
+        start(number(machine));
         publishNames();
     }
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -31,7 +32,7 @@ class OperationsTest {
     /** The steps that install and start the cluster, and wait until it is healthy. */
     private static final int STEPS_BEFORE_CLIENTS = 3;
 
-    @TempDir
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
     @Test
@@ -60,6 +61,7 @@ class OperationsTest {
                                     + " -ignore_readdir_race -perm /077"))
                     .as("files that other users can access")
                     .isEmpty();
+            assertThat(hosts.run("rl1", "cat /var/log/raftlog/node.log")).contains("orders/1");
             assertThat(hosts.run("rl1", "cat /etc/raftlog/node.properties"))
                     .isEqualTo(FILE.matcher(page)
                             .results()
@@ -131,7 +133,9 @@ class OperationsTest {
             case "is a new cluster" -> {
                 hosts.replace(machine);
                 hosts.run(machine, steps.get(0).group(2));
-                hosts.run(machine, steps.get(1).group(2).replace("rl1,rl2,rl3", machine));
+                hosts.run(
+                        machine,
+                        steps.get(1).group(2).replace("prod", "restored").replace("rl1,rl2,rl3", machine));
                 hosts.run(machine, "raftlog cluster health --wait 60s");
             }
             default -> throw new AssertionError(machine + " " + what);

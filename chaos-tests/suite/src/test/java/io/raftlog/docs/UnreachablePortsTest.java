@@ -1,76 +1,183 @@
 package io.raftlog.docs;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.tier.LongRunning;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests misconfigurations that only occur with several machines. The node's output, its log or the health check must
- * name the cause.
+ * Tests network faults and misconfigurations that only occur with several machines. A node's standard error and the
+ * health checks must name the cause. {@code cluster.nodes} has host names for rl1 and rl2, and an IP address for rl3.
  */
-@LongRunning("three nodes on network hosts, restarted for each case")
+@LongRunning("three nodes on network hosts, whose probes must fail several times for each case")
 class UnreachablePortsTest {
-    private static final String START = "setsid raftlog server start --config /etc/raftlog/node.properties"
-            + " </dev/null >>/var/journal 2>&1 & echo $! >/var/pid";
-    private static final String STOP =
-            "kill $(cat /var/pid); while grep -qs '^State:.[^Z]' /proc/$(cat /var/pid)/status; do sleep 0.1; done";
-    private static final String HEALTH = "raftlog cluster health -b rl1:9401,rl2:9401";
+    private static final List<String> MACHINES = List.of("rl1", "rl2", "rl3");
+    private static final String CONFIG = "/etc/raftlog/node.properties";
+    private static final String JOURNAL = "cat /var/journal";
+    private static final String HEALTH = get("/health/cluster");
+    private static final String READY = get("/health/ready");
 
-    @TempDir
+    /** Matches the line with which a notice about the network begins. Group 1 is its message. */
+    private static final Pattern NOTICE = Pattern.compile("RL-40(?:20|30|31) (?!is resolved)(.*)");
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
     @Test
     void nodesReportWhyTheyCannotReachEachOther() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
         try (NetworkHosts hosts = NetworkHosts.on(folder, 3)) {
-            String founders = "rl1,rl2," + hosts.address("rl3");
-            for (String machine : new String[] {"rl1", "rl2", "rl3"}) {
-                hosts.run(
-                        machine,
-                        "tar -xzf raftlog-*.tar.gz -C /usr/local --strip-components=1\n"
-                                + "raftlog setup --cluster prod --nodes " + founders);
-            }
+            MACHINES.forEach(machine -> hosts.run(machine, """
+                    tar -xzf raftlog-*.tar.gz -C /opt
+                    ln -s /opt/raftlog-* /opt/raftlog
+                    cp /opt/raftlog/systemd/raftlog.service /etc/systemd/system/
+                    /opt/raftlog/bin/raftlog setup --cluster prod --nodes rl1,rl2,""" + hosts.address("rl3")));
 
-            // Case: a node listens on an address that no other node can reach.
-            hosts.run("rl1", "echo raft.listen=127.0.0.1:9501 >>/etc/raftlog/node.properties\n" + START);
-            await(hosts, "rl1", "cat /var/journal", "set raft.listen to an address that the other nodes can reach");
-            await(hosts, "rl1", "cat /etc/raftlog/logs/node.log", "the node listens on 127.0.0.1:9501");
-            await(hosts, "rl1", HEALTH, "other nodes connect to node 1 at rl1:9501");
-
-            // Case: a node cannot write to its log folder.
-            hosts.run("rl1", STOP + "\nsed -i /raft.listen/d /etc/raftlog/node.properties");
-            hosts.run("rl2", "mount --bind /etc/raftlog /etc/raftlog; mount -o remount,ro,bind /etc/raftlog");
-            hosts.run("rl1", START);
-            hosts.run("rl2", START);
-            hosts.run("rl3", START);
-            await(hosts, "rl2", "cat /var/journal", "logging to standard error, because /etc/raftlog/logs cannot be");
-            await(hosts, "rl2", "cat /var/journal", "the node is ready");
-            await(hosts, "rl1", HEALTH, "3 of 3 nodes ready");
-
-            // Case: a firewall drops the packets that a node's Raft port sends.
-            hosts.run("rl3", "ip rule add pref 1 ipproto tcp sport 9501 blackhole");
-            await(
-                    hosts,
-                    "rl1",
-                    HEALTH,
-                    "node 3 runs, but node 1 cannot connect to its Raft port at " + hosts.address("rl3"));
-
-            // Case: a node's address has changed since the cluster was founded. The other nodes are not restarted.
-            hosts.run("rl3", STOP + "\nip rule del pref 1");
-            hosts.move("rl3");
-            hosts.run("rl3", """
-                    sed -i /listen=/d /etc/raftlog/node.properties
-                    printf '%%s=%s:%%s\\n' listen 9401 raft.listen 9501 kafka.listen 9092 http.listen 9480 >>/etc/raftlog/node.properties
-                    """.formatted(hosts.address("rl3")) + START);
-            hosts.run("rl1", HEALTH + " --wait 60s");
+            // Each case starts from the state that the previous one has left.
+            aNodeListensWhereNoOtherCanReachIt(hosts);
+            aNodeCannotWriteItsLog(hosts);
+            aFirewallBlocksEachPort(hosts);
+            aCableIsPulled(hosts);
+            nodesLackAPortOrAdvertiseAnUnknownName(hosts);
+            machinesMove(hosts);
         }
     }
 
-    /** Repeats the command until it prints the text. */
-    private static void await(NetworkHosts hosts, String machine, String command, String text) {
-        hosts.run(machine, "until " + command + " 2>&1 | tee /var/last | grep -qF '" + text + "'; do sleep 0.5; done");
+    private static void aNodeListensWhereNoOtherCanReachIt(NetworkHosts hosts) {
+        hosts.run("rl1", "echo raft.listen=127.0.0.1:9501 >>" + CONFIG + "; systemctl start raftlog");
+
+        await(hosts, "rl1", JOURNAL, "set raft.listen to an address that the other nodes can reach");
+        await(hosts, "rl1", "cat /var/log/raftlog/node.log", "the node listens on 127.0.0.1:9501");
+        await(hosts, "rl1", HEALTH, "other nodes connect to node 1 at rl1:9501");
+    }
+
+    private static void aNodeCannotWriteItsLog(NetworkHosts hosts) {
+        restart(hosts, "rl1", "sed -i /raft.listen/d " + CONFIG);
+        hosts.run("rl2", "touch /var/log/raftlog; systemctl start raftlog");
+        hosts.run("rl3", "systemctl start raftlog");
+
+        await(hosts, "rl2", JOURNAL, "logging to standard error, because /var/log/raftlog cannot", "the node is ready");
+        awaitHealthy(hosts);
+    }
+
+    private static void aFirewallBlocksEachPort(NetworkHosts hosts) {
+        String drop = "ip rule add pref 1 ipproto tcp sport %d blackhole";
+        String notice = "node 3 runs, but node 1 cannot connect to its %s port at " + hosts.address("rl3");
+
+        hosts.run("rl3", drop.formatted(9092));
+        await(hosts, "rl1", JOURNAL, notice.formatted("Kafka"), "kafka.listen and kafka.advertised");
+        await(hosts, "rl1", HEALTH, "status 503", notice.formatted("Kafka"));
+
+        hosts.run("rl3", drop.formatted(9401));
+        await(hosts, "rl1", JOURNAL, notice.formatted("client"), "firewalls, and listen and advertised");
+        hosts.run("rl3", drop.formatted(9501));
+        await(hosts, "rl1", JOURNAL, notice.formatted("Raft"), "firewalls, and raft.listen");
+        await(hosts, "rl1", HEALTH, "status 503", notice.formatted("client"), notice.formatted("Raft"));
+
+        hosts.run("rl3", "for port in 9092 9401 9501; do ip rule del pref 1; done");
+        awaitHealthy(hosts);
+    }
+
+    private static void aCableIsPulled(NetworkHosts hosts) {
+        hosts.pullCable("rl1");
+        // The node needs 5 s. This deadline is shorter than the others, so that TCP's own timeouts cannot meet it.
+        eventually()
+                .atMost(Duration.ofSeconds(25))
+                .untilAsserted(() -> assertThat(hosts.run("rl1", READY))
+                        .contains("status 503", "node 1 has no contact with a majority"));
+        await(hosts, "rl1", JOURNAL, "RL-4030 node 1 has no contact with a majority");
+        await(hosts, "rl2", READY, "status 200");
+
+        hosts.plugCable("rl1");
+        assertThat(awaitHealthy(hosts)).noneMatch(notice -> notice.contains("firewalls"));
+    }
+
+    private static void nodesLackAPortOrAdvertiseAnUnknownName(NetworkHosts hosts) {
+        restart(hosts, "rl2", "rm /var/log/raftlog; sed -i /kafka.listen/d " + CONFIG);
+        restart(hosts, "rl3", "echo advertised=rl44:9401 >>" + CONFIG);
+
+        String noKafkaPort = "node 2 has no Kafka port (kafka.listen)";
+        await(hosts, "rl2", JOURNAL, noKafkaPort);
+        await(hosts, "rl3", JOURNAL, "at rl44:9401 (this machine cannot resolve the name): check advertised");
+        await(hosts, "rl1", HEALTH, "status 503", noKafkaPort, "(rl44:9401) is unreachable", "listen and advertised");
+        assertThat(MACHINES)
+                .allSatisfy(machine -> assertThat(hosts.run(machine, JOURNAL)).doesNotContain("Exception"));
+    }
+
+    /**
+     * Moves rl3 and then rl2 as docs/operations.md says, and repairs their configurations. rl1 is not restarted. Each
+     * node is stopped first, because a node that runs at an unknown address is rightly reported.
+     */
+    private static void machinesMove(NetworkHosts hosts) {
+        hosts.run("rl3", "systemctl stop raftlog");
+        hosts.move("rl3");
+        restart(hosts, "rl3", """
+                sed -i '/listen=/d; /advertised=/d' %1$s
+                printf '%%s=%2$s:%%s\\n' listen 9401 raft.listen 9501 kafka.listen 9092 http.listen 9480 >>%1$s
+                """.formatted(CONFIG, hosts.address("rl3")));
+        await(hosts, "rl3", JOURNAL, "ready in");
+
+        hosts.run("rl2", "systemctl stop raftlog");
+        hosts.move("rl2");
+        restart(hosts, "rl2", "echo kafka.listen=0.0.0.0:9092 >>" + CONFIG);
+        assertThat(awaitHealthy(hosts))
+                .as("notices that blame the operator")
+                .noneMatch(notice -> notice.contains("firewalls") || notice.contains("the node listens on"));
+    }
+
+    /** Stops the node, runs the script, and starts the node with an empty journal. */
+    private static void restart(NetworkHosts hosts, String machine, String script) {
+        hosts.run(machine, "systemctl stop raftlog\n" + script + "\n: >/var/journal; systemctl start raftlog");
+    }
+
+    /**
+     * Waits until the cluster is healthy, and each node has logged the end of each of its notices. Then empties the
+     * journals, and returns the messages of those notices.
+     */
+    private static List<String> awaitHealthy(NetworkHosts hosts) {
+        await(hosts, "rl1", HEALTH, "status 200");
+        for (String machine : MACHINES) {
+            eventually().untilAsserted(() -> {
+                String journal = hosts.run(machine, JOURNAL);
+                notices(journal).forEach(notice -> assertThat(journal).contains("is resolved; it was: " + notice));
+            });
+        }
+        return MACHINES.stream()
+                .flatMap(machine -> notices(hosts.run(machine, JOURNAL + "; : >/var/journal")).stream())
+                .toList();
+    }
+
+    private static List<String> notices(String journal) {
+        return NOTICE.matcher(journal).results().map(line -> line.group(1)).toList();
+    }
+
+    /** Repeats the command until it prints all the texts. */
+    private static void await(NetworkHosts hosts, String machine, String command, String... texts) {
+        eventually()
+                .untilAsserted(() -> assertThat(hosts.run(machine, command))
+                        .as("%s on %s", command, machine)
+                        .contains(texts));
+    }
+
+    private static ConditionFactory eventually() {
+        return Awaitility.await()
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofSeconds(1))
+                .atMost(Duration.ofSeconds(90));
+    }
+
+    /** Returns the command that prints a page of the machine's HTTP port, and its status. */
+    private static String get(String path) {
+        return "curl -s --noproxy '*' -w 'status %{http_code}' 127.0.0.1:9480" + path + " || true";
     }
 }
