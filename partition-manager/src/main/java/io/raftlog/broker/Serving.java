@@ -304,7 +304,7 @@ record Serving(
                         consensus.liveness(),
                         threads.timer(),
                         threads.requests()),
-                new TransactionalProduce(shared.transactionGate(), node.images(), shared.metadata()),
+                new TransactionalProduce(shared.transactionGate(), shared.metadata()),
                 new KafkaGroups(shared.coordinator(), node.images()),
                 threads.bulk());
         KafkaListener listener =

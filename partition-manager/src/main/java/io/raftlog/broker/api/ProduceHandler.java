@@ -45,9 +45,9 @@ public final class ProduceHandler {
     public interface OpenTransactions {
         /**
          * The number of the producer's transaction, see {@link io.raftlog.partition.TransactionPart}. Fails if the
-         * producer has no open transaction that includes the partition.
+         * producer has another transactional id, or no open transaction that includes the partition.
          */
-        CompletableFuture<Long> number(long producerId, short producerEpoch, PartitionId partition);
+        CompletableFuture<Long> number(String transactionalId, long producerId, short producerEpoch, PartitionId partition);
     }
 
     private enum Origin {
@@ -116,21 +116,22 @@ public final class ProduceHandler {
      * Appends batches of raftlog's own producers, which have sequence numbers. All fail with BUSY if too many bytes are
      * in flight.
      *
+     * @param transactionalId the transactional id that the request names; empty if it names none
      * @param batches each buffer holds exactly one batch, and must not change until its future completes
      * @return a future for each batch; they succeed or fail independently
      */
-    public List<CompletableFuture<Appended>> append(PartitionId id, List<ByteBuffer> batches) {
-        return withinLimit(id, batches, () -> append(producerOf(id, batches), batches, new AppendOrder()));
+    public List<CompletableFuture<Appended>> append(PartitionId id, String transactionalId, List<ByteBuffer> batches) {
+        return withinLimit(id, batches, () -> append(producerOf(id, batches), transactionalId, batches, new AppendOrder()));
     }
 
     /**
-     * Like {@link #append(PartitionId, List)}, but for producers that may not use sequence numbers. No batch fails with
+     * Like {@link #append(PartitionId, String, List)}, but for producers that may not use sequence numbers. No batch fails with
      * BUSY; instead, the caller applies back-pressure by not reading from the connection.
      *
      * @param order the ordering state of the producer's connection
      */
-    public List<CompletableFuture<Appended>> append(PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
-        return append(new Sender(id, order), batches, order);
+    public List<CompletableFuture<Appended>> append(PartitionId id, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
+        return append(new Sender(id, order), transactionalId, batches, order);
     }
 
     private static Sender producerOf(PartitionId id, List<ByteBuffer> batches) {
@@ -138,11 +139,11 @@ public final class ProduceHandler {
         return new Sender(id, readable ? RecordBatch.of(batches.get(0)).producerId() : RecordBatch.NO_PRODUCER_ID);
     }
 
-    private List<CompletableFuture<Appended>> append(Sender sender, List<ByteBuffer> batches, AppendOrder order) {
+    private List<CompletableFuture<Appended>> append(Sender sender, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
         AppendOrder fences = fencesFor(batches, order);
         return batches.stream().anyMatch(batch -> matches(batch, RecordBatch::isTransactional))
                 ? batches.stream()
-                        .map(batch -> appendInTransaction(sender, batch, fences))
+                        .map(batch -> appendInTransaction(sender, transactionalId, batch, fences))
                         .toList()
                 : validateAndAppend(sender, batches, LocalPartition::append, Origin.PRODUCER, fences);
     }
@@ -256,14 +257,14 @@ public final class ProduceHandler {
     }
 
     /** Appends one batch. A transactional batch belongs to the transaction that its producer has open now. */
-    private CompletableFuture<Appended> appendInTransaction(Sender sender, ByteBuffer bytes, AppendOrder order) {
+    private CompletableFuture<Appended> appendInTransaction(Sender sender, String transactionalId, ByteBuffer bytes, AppendOrder order) {
         if (!matches(bytes, RecordBatch::isTransactional)) {
             return validateAndAppend(sender, List.of(bytes), LocalPartition::append, Origin.PRODUCER, order)
                     .get(0);
         }
         RecordBatch header = RecordBatch.of(bytes);
         return transactions
-                .number(header.producerId(), header.producerEpoch(), sender.partition())
+                .number(transactionalId, header.producerId(), header.producerEpoch(), sender.partition())
                 .thenCompose(number -> {
                     PendingAppends.Append append = (partition, batches) -> batches.stream()
                             .map(batch -> partition.append(batch, number))

@@ -2,7 +2,6 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.transaction.TransactionGate;
-import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.model.PartitionId;
 import io.raftlog.record.RecordBatch;
 import java.util.Set;
@@ -16,24 +15,11 @@ import java.util.Set;
  */
 public final class TransactionalProduce {
     private final TransactionGate gate;
-    private final LatestMetadata images;
     private final MetadataAccess metadata;
 
-    public TransactionalProduce(TransactionGate gate, LatestMetadata images, MetadataAccess metadata) {
+    public TransactionalProduce(TransactionGate gate, MetadataAccess metadata) {
         this.gate = gate;
-        this.images = images;
         this.metadata = metadata;
-    }
-
-    /**
-     * Whether the producer id belongs to a different transactional id. A producer id never moves to another
-     * transactional id, so a stale copy of the metadata is good enough.
-     */
-    public boolean belongsToAnotherId(long producerId, String transactionalId) {
-        return images.transactions()
-                .ofProducer(producerId)
-                .filter(known -> !known.id().equals(transactionalId))
-                .isPresent();
     }
 
     /** Adds the partitions to the transaction of the batch's producer (KIP-890, part 2). */

@@ -46,8 +46,8 @@ public final class TransactionGate {
     private static final TransactionReply UNVERIFIABLE = new TransactionReply.Refused(
             Refusal.of(ErrorCode.BUSY, "the transaction cannot be verified: the metadata group is not responding"));
 
-    /** A producer that writes to a partition. */
-    private record Writer(long producerId, short epoch, PartitionId partition) {}
+    /** A producer that writes to a partition, with the transactional id that its request names. */
+    private record Writer(String transactionalId, long producerId, short epoch, PartitionId partition) {}
 
     /** Waits until a query of the replica has a result. */
     private record Waiter<T>(Supplier<Optional<T>> query, CompletableFuture<Optional<T>> result) {
@@ -95,9 +95,12 @@ public final class TransactionGate {
     /**
      * Returns the sequence number of the producer's open transaction. Fails if no open transaction includes the
      * partition. The futures for one producer and partition complete in the order of the calls.
+     *
+     * @param transactionalId the id that the request names, and for which its caller is authorized. It must be the
+     *     producer's, because anybody can guess a producer id and an epoch
      */
-    public CompletableFuture<Long> number(long producerId, short epoch, PartitionId partition) {
-        Writer writer = new Writer(producerId, epoch, partition);
+    public CompletableFuture<Long> number(String transactionalId, long producerId, short epoch, PartitionId partition) {
+        Writer writer = new Writer(transactionalId, producerId, epoch, partition);
         CompletableFuture<Long> before = lastBatches.get(writer);
         if (before == null) {
             Optional<CompletableFuture<Long>> known = find(writer);
@@ -128,6 +131,7 @@ public final class TransactionGate {
      */
     public void enlist(String transactionalId, long producerId, short epoch, Set<PartitionId> partitions) {
         resolveWaitingBatches(
+                transactionalId,
                 producerId,
                 epoch,
                 partitions,
@@ -148,7 +152,7 @@ public final class TransactionGate {
             short epoch,
             Set<PartitionId> partitions,
             Supplier<CompletableFuture<?>> catchUp) {
-        resolveWaitingBatches(producerId, epoch, partitions, missing -> {
+        resolveWaitingBatches(transactionalId, producerId, epoch, partitions, missing -> {
             Supplier<TransactionReply> verdict = () -> images.transactions()
                     .verify(
                             transactionalId,
@@ -168,12 +172,13 @@ public final class TransactionGate {
 
     /** Runs {@code query} for the partitions that have waiting batches. If the query is refused, those batches fail. */
     private void resolveWaitingBatches(
+            String transactionalId,
             long producerId,
             short epoch,
             Set<PartitionId> partitions,
             Function<Set<PartitionId>, CompletableFuture<TransactionReply>> query) {
         Set<Writer> missing = partitions.stream()
-                .map(partition -> new Writer(producerId, epoch, partition))
+                .map(partition -> new Writer(transactionalId, producerId, epoch, partition))
                 .filter(writer -> lastBatches.containsKey(writer) && !enlisting.containsKey(writer))
                 .collect(Collectors.toSet());
         if (missing.isEmpty()) {
@@ -323,16 +328,26 @@ public final class TransactionGate {
         CompletableFuture<TransactionReply> enlisted = enlisting.get(writer);
         return images.transactions()
                 .ofProducer(writer.producerId())
-                .<CompletableFuture<Long>>flatMap(transaction -> transaction.epoch() > writer.epoch()
-                        ? Optional.of(new RequestException(stale(writer, transaction)).toFuture())
-                        : Optional.of(transaction)
-                                .filter(one -> one.phase() == Phase.ONGOING
-                                        && one.epoch() == writer.epoch()
-                                        && one.partitions().contains(writer.partition()))
-                                .map(one -> CompletableFuture.completedFuture(one.number())))
+                .flatMap(transaction -> decide(writer, transaction))
                 .or(() -> enlisted != null && enlisted.getNow(null) instanceof TransactionReply.Refused refused
                         ? Optional.of(refused(refused))
                         : Optional.empty());
+    }
+
+    private static Optional<CompletableFuture<Long>> decide(Writer writer, Transaction transaction) {
+        // A producer id never moves to another transactional id, so even a stale replica can refuse.
+        if (!transaction.id().equals(writer.transactionalId())) {
+            return Optional.of(new RequestException(Refusal.of(
+                            ErrorCode.WRONG_TRANSACTIONAL_ID,
+                            "the request does not name the transactional id of producer " + writer.producerId()))
+                    .toFuture());
+        } else if (transaction.epoch() > writer.epoch()) {
+            return Optional.of(new RequestException(stale(writer, transaction)).toFuture());
+        }
+        boolean open = transaction.phase() == Phase.ONGOING
+                && transaction.epoch() == writer.epoch()
+                && transaction.partitions().contains(writer.partition());
+        return open ? Optional.of(CompletableFuture.completedFuture(transaction.number())) : Optional.empty();
     }
 
     private static Refusal stale(Writer writer, Transaction transaction) {

@@ -229,8 +229,8 @@ class ProduceHandlerTest {
         List<Runnable> waiting = new ArrayList<>();
         node.codecs = waiting::add;
         node.host(id).loseLeadershipTo(3);
-        var refused = handler.append(id, List.of(MemoryNode.batch(10)), order).get(0);
-        var later = handler.append(id, List.of(keyed(CompressionCodec.GZIP, "k")), order)
+        var refused = handler.append(id, "", List.of(MemoryNode.batch(10)), order).get(0);
+        var later = handler.append(id, "", List.of(keyed(CompressionCodec.GZIP, "k")), order)
                 .get(0);
         order.refusalSent(id);
         node.host(id).loseLeadershipTo(MemoryNode.NODE);
@@ -250,10 +250,10 @@ class ProduceHandlerTest {
         var order = new AppendOrder();
         node.host(id).loseLeadershipTo(3);
         MemoryNode.failure(
-                handler.append(id, List.of(MemoryNode.batch(10, 7)), order).get(0));
+                handler.append(id, "", List.of(MemoryNode.batch(10, 7)), order).get(0));
         node.host(id).loseLeadershipTo(MemoryNode.NODE);
 
-        var retry = handler.append(id, List.of(MemoryNode.batch(10, 7)), order).get(0);
+        var retry = handler.append(id, "", List.of(MemoryNode.batch(10, 7)), order).get(0);
 
         assertThat(retry.join().baseOffset()).isZero();
     }
@@ -264,7 +264,7 @@ class ProduceHandlerTest {
         var order = new AppendOrder();
         node.host(id).loseLeadershipTo(3);
         MemoryNode.failure(
-                handler.append(id, List.of(MemoryNode.batch(10)), order).get(0));
+                handler.append(id, "", List.of(MemoryNode.batch(10)), order).get(0));
 
         for (int i = 0; i < 1_000; i++) {
             order.tick(true);
@@ -294,10 +294,10 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(1)).loseLeadershipTo(3);
 
         Refusal leader = MemoryNode.refusal(onFullDisk
-                .append(orders.partitionId(0), List.of(MemoryNode.batch(10)))
+                .append(orders.partitionId(0), "", List.of(MemoryNode.batch(10)))
                 .get(0));
         Refusal follower = MemoryNode.refusal(onFullDisk
-                .append(orders.partitionId(1), List.of(MemoryNode.batch(10)))
+                .append(orders.partitionId(1), "", List.of(MemoryNode.batch(10)))
                 .get(0));
 
         assertThat(leader).isEqualTo(full);
@@ -320,7 +320,7 @@ class ProduceHandlerTest {
     void batchesThatArriveWithoutALeaderAreAppendedOnceThisReplicaLeads() {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
-        var results = withLeaderWait.append(orders.partitionId(0), List.of(sequenced(10), sequenced(10)));
+        var results = withLeaderWait.append(orders.partitionId(0), "", List.of(sequenced(10), sequenced(10)));
         assertThat(results).noneMatch(CompletableFuture::isDone);
         node.host(orders.partitionId(0)).loseLeadershipTo(MemoryNode.NODE);
 
@@ -334,7 +334,7 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         var result = withLeaderWait
-                .append(orders.partitionId(0), List.of(sequenced(10)))
+                .append(orders.partitionId(0), "", List.of(sequenced(10)))
                 .get(0);
         node.host(orders.partitionId(0)).loseLeadershipTo(3);
         assertThat(MemoryNode.failure(result).leader())
@@ -347,7 +347,7 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         assertThat(withLeaderWait
-                        .append(orders.partitionId(0), List.of(sequenced(10)))
+                        .append(orders.partitionId(0), "", List.of(sequenced(10)))
                         .get(0))
                 .isNotDone();
     }
@@ -358,7 +358,7 @@ class ProduceHandlerTest {
         node.suspected.add(3);
 
         var result = withLeaderWait
-                .append(orders.partitionId(0), List.of(sequenced(10)))
+                .append(orders.partitionId(0), "", List.of(sequenced(10)))
                 .get(0);
         for (int i = 0; i < 3; i++) {
             assertThat(result).isNotDone();
@@ -368,14 +368,14 @@ class ProduceHandlerTest {
         assertThat(MemoryNode.refusal(result).code()).isEqualTo(ErrorCode.NOT_LEADER);
         assertThat(node.host(orders.partitionId(0)).waiting()).isZero();
         var next = withLeaderWait
-                .append(orders.partitionId(0), List.of(sequenced(10)))
+                .append(orders.partitionId(0), "", List.of(sequenced(10)))
                 .get(0);
         assertThat(MemoryNode.refusal(next).code())
                 .as("a producer that gives up now must know that nothing was written")
                 .isEqualTo(ErrorCode.NOT_LEADER);
         node.runTimers();
         assertThat(withLeaderWait
-                        .append(orders.partitionId(0), List.of(sequenced(10)))
+                        .append(orders.partitionId(0), "", List.of(sequenced(10)))
                         .get(0))
                 .isNotDone();
     }
@@ -385,7 +385,7 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         var result = withLeaderWait
-                .append(orders.partitionId(0), List.of(MemoryNode.batch(10)))
+                .append(orders.partitionId(0), "", List.of(MemoryNode.batch(10)))
                 .get(0);
 
         assertThat(MemoryNode.refusal(result).code()).isEqualTo(ErrorCode.NOT_LEADER);
@@ -400,7 +400,7 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         var first = withLeaderWait
-                .append(orders.partitionId(0), List.of(sequenced(600_000)))
+                .append(orders.partitionId(0), "", List.of(sequenced(600_000)))
                 .get(0);
 
         assertThat(MemoryNode.refusal(first).code()).isEqualTo(ErrorCode.NOT_LEADER);
@@ -411,10 +411,10 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         var small = withLeaderWait
-                .append(orders.partitionId(0), List.of(sequenced(10)))
+                .append(orders.partitionId(0), "", List.of(sequenced(10)))
                 .get(0);
         var large = withLeaderWait
-                .append(orders.partitionId(0), List.of(sequenced(600_000)))
+                .append(orders.partitionId(0), "", List.of(sequenced(600_000)))
                 .get(0);
         assertThat(MemoryNode.refusal(large).code()).isEqualTo(ErrorCode.NOT_LEADER);
         node.host(orders.partitionId(0)).loseLeadershipTo(MemoryNode.NODE);
@@ -456,7 +456,7 @@ class ProduceHandlerTest {
         broken.put(broken.limit() - 1, (byte) (broken.get(broken.limit() - 1) ^ 1));
 
         var results =
-                handler.append(orders.partitionId(0), List.of(MemoryNode.batch(10), broken, MemoryNode.batch(10)));
+                handler.append(orders.partitionId(0), "", List.of(MemoryNode.batch(10), broken, MemoryNode.batch(10)));
 
         assertThat(results.get(0).join().baseOffset()).isZero();
         assertThat(MemoryNode.refusal(results.get(1)).code()).isEqualTo(ErrorCode.CORRUPT_BATCH);
@@ -464,6 +464,6 @@ class ProduceHandlerTest {
     }
 
     private CompletableFuture<AppendResult.Appended> handle(PartitionId id, ByteBuffer batch) {
-        return handler.append(id, List.of(batch)).get(0);
+        return handler.append(id, "", List.of(batch)).get(0);
     }
 }

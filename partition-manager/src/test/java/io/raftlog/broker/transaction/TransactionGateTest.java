@@ -66,15 +66,29 @@ class TransactionGateTest {
     }
 
     @Test
+    void onlyARequestThatNamesTheTransactionalIdWritesIntoItsTransaction() {
+        var early = gate.number("other", producer.producerId(), producer.epoch(), partition);
+        List<Integer> owners = write(producer.epoch(), 1);
+
+        enlist(partition);
+        var anonymous = gate.number("", producer.producerId(), producer.epoch(), partition);
+
+        assertThat(List.of(early, anonymous))
+                .extracting(refused -> MemoryNode.failure(refused).code())
+                .containsOnly(ErrorCode.WRONG_TRANSACTIONAL_ID);
+        assertThat(owners).containsExactly(0);
+    }
+
+    @Test
     void aLateBatchDoesNotBlockOtherBatchesOfItsProducer() {
         write(producer.epoch(), 1);
         PartitionId other = new PartitionId(partition.topicId(), 1);
         enlist(other);
 
-        assertThat(gate.number(producer.producerId(), producer.epoch(), other)).isCompleted();
+        assertThat(gate.number("tx", producer.producerId(), producer.epoch(), other)).isCompleted();
 
         Begun successor = next();
-        assertThat(MemoryNode.failure(gate.number(producer.producerId(), producer.epoch(), partition))
+        assertThat(MemoryNode.failure(gate.number("tx", producer.producerId(), producer.epoch(), partition))
                         .code())
                 .isEqualTo(ErrorCode.STALE_PRODUCER_EPOCH);
         assertThat(successor.epoch()).isGreaterThan(producer.epoch());
@@ -120,7 +134,7 @@ class TransactionGateTest {
     void aBatchThatTimesOutBehindThePreviousTransactionIsRetriable() {
         enlist(partition);
         Begun next = next();
-        var number = gate.number(next.producerId(), next.epoch(), partition);
+        var number = gate.number("tx", next.producerId(), next.epoch(), partition);
         gate.enlist("tx", next.producerId(), next.epoch(), Set.of(partition));
 
         timeouts.get(0).run();
@@ -132,8 +146,8 @@ class TransactionGateTest {
     void aBatchIsRefusedOnlyByAReplicaThatHasCaughtUp() {
         PartitionId added = new PartitionId(partition.topicId(), 1);
         var caughtUp = new CompletableFuture<Void>();
-        var late = gate.number(producer.producerId(), producer.epoch(), partition);
-        var valid = gate.number(producer.producerId(), producer.epoch(), added);
+        var late = gate.number("tx", producer.producerId(), producer.epoch(), partition);
+        var valid = gate.number("tx", producer.producerId(), producer.epoch(), added);
         gate.verify("tx", producer.producerId(), producer.epoch(), Set.of(partition, added), () -> caughtUp);
         timeouts.get(timeouts.size() - 1).run();
         assertThat(late).isNotDone();
@@ -148,8 +162,8 @@ class TransactionGateTest {
     @Test
     void allWaitingBatchesFailIfTheirPartitionCannotBeAdded() {
         PartitionId missing = new PartitionId(partition.topicId(), 7);
-        var first = gate.number(producer.producerId(), producer.epoch(), missing);
-        var second = gate.number(producer.producerId(), producer.epoch(), missing);
+        var first = gate.number("tx", producer.producerId(), producer.epoch(), missing);
+        var second = gate.number("tx", producer.producerId(), producer.epoch(), missing);
 
         gate.enlist("tx", producer.producerId(), producer.epoch(), Set.of(missing));
 
@@ -195,7 +209,7 @@ class TransactionGateTest {
         List<Integer> admitted = new ArrayList<>();
         for (int i = 0; i < batches; i++) {
             int batch = i;
-            gate.number(producer.producerId(), epoch, partition).thenAccept(number -> admitted.add(batch));
+            gate.number("tx", producer.producerId(), epoch, partition).thenAccept(number -> admitted.add(batch));
         }
         return admitted;
     }

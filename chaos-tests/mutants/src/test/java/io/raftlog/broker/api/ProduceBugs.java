@@ -26,7 +26,7 @@ public final class ProduceBugs {
      * busy, but accepts later batches.
      */
     public static List<CompletableFuture<AppendResult.Appended>> refusedIfBusy(
-            ProduceHandler handler, PartitionId id, List<ByteBuffer> batches, AppendOrder order) {
+            ProduceHandler handler, PartitionId id, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
         AtomicLong pending = PENDING_BYTES.computeIfAbsent(id, first -> new AtomicLong());
         List<CompletableFuture<AppendResult.Appended>> results = new ArrayList<>();
         for (ByteBuffer batch : batches) {
@@ -36,7 +36,7 @@ public final class ProduceBugs {
                         .toFuture());
             } else {
                 pending.addAndGet(bytes);
-                results.add(handler.append(id, List.of(batch))
+                results.add(handler.append(id, transactionalId, List.of(batch))
                         .get(0)
                         .whenComplete((result, failure) -> pending.addAndGet(-bytes)));
             }

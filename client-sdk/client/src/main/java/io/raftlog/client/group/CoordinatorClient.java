@@ -1,5 +1,6 @@
 package io.raftlog.client.group;
 
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
@@ -45,17 +46,17 @@ public interface CoordinatorClient {
      * Begins a transaction that writes to the given partitions. If the member's previous transaction is still open, it
      * is aborted, and can no longer be committed once the future completes.
      */
-    CompletableFuture<OpenTransaction> begin(
+    CompletableFuture<ProducerIdentity> begin(
             MemberIdentity member, Collection<PartitionId> partitions, Duration timeout);
 
     /**
      * Commits a transaction atomically with offsets. If the call fails, the outcome of the transaction is unknown until
      * the member has begun its next transaction.
      */
-    CompletableFuture<Void> commit(MemberIdentity member, Map<PartitionId, Long> offsets, OpenTransaction transaction);
+    CompletableFuture<Void> commit(MemberIdentity member, Map<PartitionId, Long> offsets, ProducerIdentity transaction);
 
     /** Aborts a transaction, so that it does not block consumers until it times out. */
-    CompletableFuture<Void> abort(OpenTransaction transaction);
+    CompletableFuture<Void> abort(ProducerIdentity transaction);
 
     /**
      * The committed offset of a partition.

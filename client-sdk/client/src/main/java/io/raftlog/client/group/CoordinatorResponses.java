@@ -119,13 +119,15 @@ final class CoordinatorResponses {
         return offsets;
     }
 
-    static OpenTransaction transaction(Transaction begun) {
+    static ProducerIdentity transaction(Transaction begun) {
         int epoch = begun.getProducerEpoch();
         if (begun.getProducerId() < 0 || epoch < 0 || epoch > Short.MAX_VALUE) {
             throw new IllegalArgumentException("invalid producer id " + begun.getProducerId() + " or epoch " + epoch);
         }
-        return new OpenTransaction(
-                begun.getTransactionalId(), new ProducerIdentity(begun.getProducerId(), (short) epoch, true));
+        if (begun.getTransactionalId().isEmpty()) {
+            throw new IllegalArgumentException("the transactional id is missing");
+        }
+        return new ProducerIdentity(begun.getProducerId(), (short) epoch, begun.getTransactionalId());
     }
 
     private static Optional<Long> offset(long offset) {

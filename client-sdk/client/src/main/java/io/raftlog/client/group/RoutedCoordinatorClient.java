@@ -1,5 +1,6 @@
 package io.raftlog.client.group;
 
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.routing.ClientWire;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failure;
@@ -109,7 +110,7 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
 
     @Override
     public CompletableFuture<Void> commit(
-            MemberIdentity member, Map<PartitionId, Long> offsets, OpenTransaction transaction) {
+            MemberIdentity member, Map<PartitionId, Long> offsets, ProducerIdentity transaction) {
         return router.callCoordinator(
                         GroupsGrpc.getCommitOffsetsMethod(),
                         request(member, offsets)
@@ -131,7 +132,7 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
     }
 
     @Override
-    public CompletableFuture<OpenTransaction> begin(
+    public CompletableFuture<ProducerIdentity> begin(
             MemberIdentity member, Collection<PartitionId> partitions, Duration timeout) {
         BeginTransactionRequest request = BeginTransactionRequest.newBuilder()
                 .setGroupId(member.groupId())
@@ -147,7 +148,7 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
     }
 
     @Override
-    public CompletableFuture<Void> abort(OpenTransaction transaction) {
+    public CompletableFuture<Void> abort(ProducerIdentity transaction) {
         return router.callCoordinator(
                         TransactionsGrpc.getAbortTransactionMethod(),
                         AbortTransactionRequest.newBuilder()
@@ -156,11 +157,11 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
                 .thenAccept(response -> {});
     }
 
-    private static Transaction encode(OpenTransaction transaction) {
+    private static Transaction encode(ProducerIdentity transaction) {
         return Transaction.newBuilder()
-                .setTransactionalId(transaction.id())
-                .setProducerId(transaction.producer().producerId())
-                .setProducerEpoch(transaction.producer().producerEpoch())
+                .setTransactionalId(transaction.transactionalId())
+                .setProducerId(transaction.producerId())
+                .setProducerEpoch(transaction.producerEpoch())
                 .build();
     }
 

@@ -1,9 +1,9 @@
 package io.raftlog.client.internal;
 
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.group.CoordinatorClient;
 import io.raftlog.client.group.MemberIdentity;
 import io.raftlog.client.group.Membership;
-import io.raftlog.client.group.OpenTransaction;
 import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.ClientTimer;
 import io.raftlog.client.routing.Failure;
@@ -67,7 +67,7 @@ final class GroupCommits implements OffsetCommits {
      * @param transaction the transaction to commit atomically with the offsets; null if the records have no output
      */
     CompletableFuture<Void> commitIfStillHeld(
-            Map<OwnedPartition, Long> offsets, @Nullable OpenTransaction transaction) {
+            Map<OwnedPartition, Long> offsets, @Nullable ProducerIdentity transaction) {
         return commit(offsets, (identity, byId) -> {
             if (!offsets.keySet().stream().allMatch(stillHeld)) {
                 return CompletableFuture.failedFuture(new CallFailedException(
@@ -91,12 +91,12 @@ final class GroupCommits implements OffsetCommits {
     }
 
     /** See {@link CoordinatorClient#begin}. */
-    CompletableFuture<OpenTransaction> begin(Collection<PartitionId> partitions, Duration timeout) {
+    CompletableFuture<ProducerIdentity> begin(Collection<PartitionId> partitions, Duration timeout) {
         return coordinator.begin(membership.identity(), partitions, timeout);
     }
 
     /** See {@link CoordinatorClient#abort}. */
-    CompletableFuture<Void> abort(OpenTransaction transaction) {
+    CompletableFuture<Void> abort(ProducerIdentity transaction) {
         return coordinator.abort(transaction);
     }
 

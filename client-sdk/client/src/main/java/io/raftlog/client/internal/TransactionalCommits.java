@@ -1,6 +1,6 @@
 package io.raftlog.client.internal;
 
-import io.raftlog.client.group.OpenTransaction;
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.producer.DeliveryCallback;
 import io.raftlog.client.producer.EncodedRecord;
 import io.raftlog.client.producer.ProducerSettings;
@@ -115,7 +115,7 @@ final class TransactionalCommits implements OffsetCommits {
     }
 
     private void commit(Map<OwnedPartition, Long> offsets, List<EncodedRecord> records) {
-        OpenTransaction transaction = begin(records);
+        ProducerIdentity transaction = begin(records);
         try {
             send(records, transaction);
             inDoubt = offsets;
@@ -128,7 +128,7 @@ final class TransactionalCommits implements OffsetCommits {
         }
     }
 
-    private OpenTransaction begin(List<EncodedRecord> records) {
+    private ProducerIdentity begin(List<EncodedRecord> records) {
         Set<PartitionId> partitions =
                 records.stream().map(EncodedRecord::partitionId).collect(Collectors.toSet());
         try {
@@ -156,8 +156,8 @@ final class TransactionalCommits implements OffsetCommits {
     }
 
     /** Sends the records in the transaction, and waits until all are acknowledged. */
-    private void send(List<EncodedRecord> records, OpenTransaction transaction) {
-        sender.begin(transaction.producer());
+    private void send(List<EncodedRecord> records, ProducerIdentity transaction) {
+        sender.begin(transaction);
         Refusals refusals = new Refusals();
         for (EncodedRecord record : records) {
             sender.append(record, refusals, TRANSACTION_TIMEOUT.toNanos()).ifPresent(refusals::failed);

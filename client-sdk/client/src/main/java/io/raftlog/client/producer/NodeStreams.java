@@ -1,5 +1,6 @@
 package io.raftlog.client.producer;
 
+import java.util.Objects;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.EventLoop;
 import io.raftlog.client.routing.Failure;
@@ -80,7 +81,7 @@ final class NodeStreams {
             for (ProducerBatch batch : batches) {
                 inFlight.put(++lastCorrelationId, new Sent(sender, batch, batch.attempts));
             }
-            stream.send(first, sender.partition(), encoded);
+            stream.send(first, sender.partition(), Objects.requireNonNull(batches.get(0).identity).transactionalId(), encoded);
         }
 
         void finish() {

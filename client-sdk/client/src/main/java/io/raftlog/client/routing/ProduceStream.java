@@ -33,12 +33,13 @@ public final class ProduceStream {
      * Sends batches of one partition in one request, in this order. Each gets its own response.
      *
      * @param correlationId the correlation id of the first batch; each following batch has the next higher id
+     * @param transactionalId the transactional id of the batches' producer; empty outside a transaction
      * @param batches 1 to 64 batches, which must not be modified afterwards; any other count makes the node close the
      *     stream
      */
-    public void send(long correlationId, PartitionId partition, List<ByteBuffer> batches) {
+    public void send(long correlationId, PartitionId partition, String transactionalId, List<ByteBuffer> batches) {
         ProduceRequest.Builder request =
-                ProduceRequest.newBuilder().setCorrelationId(correlationId).setPartition(ClientWire.encode(partition));
+                ProduceRequest.newBuilder().setCorrelationId(correlationId).setPartition(ClientWire.encode(partition)).setTransactionalId(transactionalId);
         batches.forEach(batch -> request.addBatches(UnsafeByteOperations.unsafeWrap(batch)));
         call.sendMessage(request.build());
     }

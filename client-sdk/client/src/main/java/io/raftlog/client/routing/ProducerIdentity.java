@@ -5,10 +5,15 @@ package io.raftlog.client.routing;
  *
  * <p>Immutable.
  *
- * @param transactional whether the identity belongs to one transaction, whose batches are visible once it is committed
+ * @param transactionalId empty unless the identity belongs to one transaction, whose batches are visible once it is
+ *     committed. All transactions of a group member share this id, and each has its own epoch
  */
-public record ProducerIdentity(long producerId, short producerEpoch, boolean transactional) {
+public record ProducerIdentity(long producerId, short producerEpoch, String transactionalId) {
     public ProducerIdentity(long producerId, short producerEpoch) {
-        this(producerId, producerEpoch, false);
+        this(producerId, producerEpoch, "");
+    }
+
+    public boolean transactional() {
+        return !transactionalId.isEmpty();
     }
 }

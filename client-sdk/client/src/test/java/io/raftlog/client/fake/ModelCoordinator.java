@@ -5,7 +5,6 @@ import io.raftlog.client.group.MemberHeartbeat;
 import io.raftlog.client.group.MemberHeartbeatResponse;
 import io.raftlog.client.group.MemberIdentity;
 import io.raftlog.client.group.MemberProfile;
-import io.raftlog.client.group.OpenTransaction;
 import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.client.routing.ProducerIdentity;
@@ -59,7 +58,7 @@ public final class ModelCoordinator implements CoordinatorClient {
     private Duration interval = Duration.ofMillis(20);
     private final Map<UUID, CompletableFuture<Boolean>> longPolls = new HashMap<>();
     private boolean silent;
-    private final Map<UUID, OpenTransaction> open = new HashMap<>();
+    private final Map<UUID, ProducerIdentity> open = new HashMap<>();
     private short producerEpoch;
     private BiConsumer<ProducerIdentity, Boolean> endTransaction = (producer, committed) -> {};
     private Predicate<PartitionId> exists = partition -> true;
@@ -282,19 +281,18 @@ public final class ModelCoordinator implements CoordinatorClient {
     }
 
     @Override
-    public synchronized CompletableFuture<OpenTransaction> begin(
+    public synchronized CompletableFuture<ProducerIdentity> begin(
             MemberIdentity identity, Collection<PartitionId> writtenTo, Duration timeout) {
         try {
             failWhenSilent();
-            OpenTransaction before = open.remove(identity.memberId());
+            ProducerIdentity before = open.remove(identity.memberId());
             if (before != null) {
-                endTransaction.accept(before.producer(), false);
+                endTransaction.accept(before, false);
             }
             for (PartitionId partition : writtenTo) {
                 require(exists.test(partition), ErrorCode.UNKNOWN_PARTITION, "partition " + partition + " was deleted");
             }
-            OpenTransaction begun = new OpenTransaction(
-                    identity.memberId().toString(), new ProducerIdentity(PRODUCER, ++producerEpoch, true));
+            ProducerIdentity begun = new ProducerIdentity(PRODUCER, ++producerEpoch, identity.memberId().toString());
             if (!writtenTo.isEmpty()) {
                 open.put(identity.memberId(), begun);
             }
@@ -306,7 +304,7 @@ public final class ModelCoordinator implements CoordinatorClient {
 
     @Override
     public synchronized CompletableFuture<Void> commit(
-            MemberIdentity identity, Map<PartitionId, Long> requested, OpenTransaction transaction) {
+            MemberIdentity identity, Map<PartitionId, Long> requested, ProducerIdentity transaction) {
         try {
             failWhenSilent();
             require(
@@ -320,7 +318,7 @@ public final class ModelCoordinator implements CoordinatorClient {
                     "not all of " + requested.keySet() + " are its own");
             commit(identity, requested, false);
             open.remove(identity.memberId());
-            endTransaction.accept(transaction.producer(), true);
+            endTransaction.accept(transaction, true);
             return CompletableFuture.completedFuture(null);
         } catch (CallFailedException e) {
             return CompletableFuture.failedFuture(e);
@@ -328,9 +326,9 @@ public final class ModelCoordinator implements CoordinatorClient {
     }
 
     @Override
-    public synchronized CompletableFuture<Void> abort(OpenTransaction transaction) {
+    public synchronized CompletableFuture<Void> abort(ProducerIdentity transaction) {
         if (open.values().remove(transaction)) {
-            endTransaction.accept(transaction.producer(), false);
+            endTransaction.accept(transaction, false);
         }
         return CompletableFuture.completedFuture(null);
     }

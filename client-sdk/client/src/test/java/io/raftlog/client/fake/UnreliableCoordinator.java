@@ -1,11 +1,11 @@
 package io.raftlog.client.fake;
 
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.group.CoordinatorClient;
 import io.raftlog.client.group.MemberHeartbeat;
 import io.raftlog.client.group.MemberHeartbeatResponse;
 import io.raftlog.client.group.MemberIdentity;
 import io.raftlog.client.group.MemberProfile;
-import io.raftlog.client.group.OpenTransaction;
 import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.model.PartitionId;
@@ -72,19 +72,19 @@ public final class UnreliableCoordinator implements CoordinatorClient {
     }
 
     @Override
-    public CompletableFuture<OpenTransaction> begin(
+    public CompletableFuture<ProducerIdentity> begin(
             MemberIdentity member, Collection<PartitionId> partitions, Duration timeout) {
         return unreliable(() -> model.begin(member, partitions, timeout));
     }
 
     @Override
     public CompletableFuture<Void> commit(
-            MemberIdentity member, Map<PartitionId, Long> offsets, OpenTransaction transaction) {
+            MemberIdentity member, Map<PartitionId, Long> offsets, ProducerIdentity transaction) {
         return unreliable(() -> model.commit(member, offsets, transaction));
     }
 
     @Override
-    public CompletableFuture<Void> abort(OpenTransaction transaction) {
+    public CompletableFuture<Void> abort(ProducerIdentity transaction) {
         return unreliable(() -> model.abort(transaction));
     }
 }

@@ -4,6 +4,7 @@ import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.fake.MockClock;
 import io.raftlog.client.group.CoordinatorClient.Progress;
 import io.raftlog.client.routing.Failure;
@@ -69,19 +70,19 @@ class GroupSessionTest {
         }
 
         @Override
-        public CompletableFuture<OpenTransaction> begin(
+        public CompletableFuture<ProducerIdentity> begin(
                 MemberIdentity member, Collection<PartitionId> partitions, Duration timeout) {
             throw new AssertionError("not used in this test");
         }
 
         @Override
         public CompletableFuture<Void> commit(
-                MemberIdentity member, Map<PartitionId, Long> offsets, OpenTransaction transaction) {
+                MemberIdentity member, Map<PartitionId, Long> offsets, ProducerIdentity transaction) {
             throw new AssertionError("not used in this test");
         }
 
         @Override
-        public CompletableFuture<Void> abort(OpenTransaction transaction) {
+        public CompletableFuture<Void> abort(ProducerIdentity transaction) {
             throw new AssertionError("not used in this test");
         }
     }

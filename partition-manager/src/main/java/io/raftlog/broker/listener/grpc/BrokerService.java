@@ -7,6 +7,7 @@ import static io.raftlog.broker.api.Permission.Operation.IDEMPOTENT_WRITE;
 import static io.raftlog.broker.api.Permission.Operation.READ;
 import static io.raftlog.broker.api.Permission.Operation.WRITE;
 
+import io.raftlog.broker.api.Permission;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -61,9 +62,9 @@ final class BrokerService {
         this.produce = new GrpcEndpoints.Method<>(
                 BrokerGrpc.getProduceMethod(),
                 /* requiresReadyNode= */ true,
-                request -> List.of(WRITE.topic(topicId(request.getPartition()))),
+                BrokerService::permissions,
                 (caller, request) -> CompletableFuture.completedFuture(handlers.produce()
-                        .append(Protos.partitionId(request.getPartition()), buffers(request.getBatchesList()))),
+                        .append(Protos.partitionId(request.getPartition()), request.getTransactionalId(), buffers(request.getBatchesList()))),
                 (batches, result) -> batches.forEach(batch -> batch.whenComplete(
                         (appended, failure) -> result.accept(failure == null ? Api.OK : Api.label(failure)))));
         this.fetch = new GrpcEndpoints.Method<>(
@@ -135,6 +136,13 @@ final class BrokerService {
                         .thenApply(id -> InitProducerResponse.newBuilder()
                                 .setProducerId(id)
                                 .build()));
+    }
+
+    private static List<Permission> permissions(ProduceRequest request) {
+        Permission topic = WRITE.topic(topicId(request.getPartition()));
+        return request.getTransactionalId().isEmpty()
+                ? List.of(topic)
+                : List.of(topic, WRITE.transactionalId(request.getTransactionalId()));
     }
 
     private static UUID topicId(io.raftlog.protocol.v1.PartitionId partition) {

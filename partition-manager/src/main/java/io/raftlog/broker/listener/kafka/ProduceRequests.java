@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
+import java.util.Objects;
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
@@ -107,7 +108,7 @@ final class ProduceRequests {
 
         @Override
         void flush() {
-            appends.forEach((id, batches) -> append(id, batches, admitted.get(0).order()));
+            appends.forEach((id, batches) -> append(id, batches, admitted.get(0)));
             admitted.forEach(request -> enlist((ProduceRequest) request.body()));
         }
     }
@@ -138,13 +139,6 @@ final class ProduceRequests {
         }
     }
 
-    private boolean isOfAnotherId(ByteBuffer batch, @Nullable String transactionalId) {
-        return transactionalId != null
-                && isTransactional(batch)
-                && backend.transactionalProduce()
-                        .belongsToAnotherId(RecordBatch.of(batch).producerId(), transactionalId);
-    }
-
     private static boolean isTransactional(ByteBuffer bytes) {
         RecordBatch batch = parseOrNull(bytes);
         return batch != null && batch.isTransactional();
@@ -167,9 +161,11 @@ final class ProduceRequests {
                 : ByteBuffer.allocate(0);
     }
 
-    private void append(PartitionId id, List<Append> appends, AppendOrder order) {
+    /** @param first the first request of the round, whose requests all have the same transactional id */
+    private void append(PartitionId id, List<Append> appends, KafkaRequest first) {
+        String transactionalId = Objects.requireNonNullElse(((ProduceRequest) first.body()).transactionalId(), "");
         try {
-            forward(backend.handlers().produce().append(id, buffers(appends), order), appends);
+            forward(backend.handlers().produce().append(id, transactionalId, buffers(appends), first.order()), appends);
         } catch (RuntimeException e) {
             appends.forEach(append -> append.result().completeExceptionally(e));
         }
@@ -196,6 +192,7 @@ final class ProduceRequests {
             ProduceRequest request, Map<PartitionId, List<Append>> appends, AppendOrder order) {
         Map<List<?>, TopicProduceResponse> byTopic = new LinkedHashMap<>();
         List<CompletableFuture<?>> results = new ArrayList<>();
+        // The handler would refuse only the transactional batches. Kafka refuses the whole request.
         boolean lacksTransactionalId = request.transactionalId() == null
                 && request.data().topicData().stream()
                         .flatMap(topic -> topic.partitionData().stream())
@@ -214,8 +211,6 @@ final class ProduceRequests {
                         .add(response);
                 if (lacksTransactionalId) {
                     response.setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
-                } else if (isOfAnotherId(batch(partition), request.transactionalId())) {
-                    response.setErrorCode(Errors.INVALID_PRODUCER_ID_MAPPING.code());
                 } else {
                     results.add(collect(topic, partition, request, response, appends));
                 }

@@ -38,7 +38,7 @@ class GrpcEndpointsTest {
      * resource.
      */
     private static final String PERMISSIONS = """
-            Produce: WRITE TopicId
+            Produce: WRITE TopicId, WRITE TransactionalId(transactional_id)
             AppendCopies: WRITE TopicId, ALTER TopicId
             Fetch: READ TopicId
             ListOffsets: DESCRIBE TopicId
