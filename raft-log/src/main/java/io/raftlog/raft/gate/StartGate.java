@@ -1,5 +1,6 @@
 package io.raftlog.raft.gate;
 
+import io.raftlog.common.FileTree;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.raft.EntryCheck;
@@ -44,6 +45,8 @@ public final class StartGate implements AutoCloseable {
     /** The number of trailing segments that may contain unsynced writes: the newest segment and its predecessor. */
     private static final int UNFORCED_SEGMENTS = 2;
 
+    private static final String DELETED_SUFFIX = ".deleted";
+
     private final Disk disk;
     private final Path raftDirectory;
     private final QuarantinedGroups quarantineDirectory;
@@ -75,6 +78,11 @@ public final class StartGate implements AutoCloseable {
      */
     public static StartGate open(Disk disk, Path raftDirectory, Consumer<IOException> markFailed) throws IOException {
         disk.createDirectories(raftDirectory);
+        try (DirectoryStream<Path> interrupted = Files.newDirectoryStream(raftDirectory, "*" + DELETED_SUFFIX)) {
+            for (Path log : interrupted) {
+                FileTree.delete(log);
+            }
+        }
         return new StartGate(disk, raftDirectory, markFailed);
     }
 
@@ -231,8 +239,18 @@ public final class StartGate implements AutoCloseable {
         quarantined.put(groupId, reason);
     }
 
-    /** Deletes the Raft log of a quarantined group. Does nothing if the group is not quarantined. */
+    /**
+     * Deletes the Raft log of a group that is not open, if there is one. The directory is renamed first, because the
+     * rest of an interrupted deletion would look like a replica that has lost entries.
+     */
     public void discard(UUID groupId) throws IOException {
+        Path deleted = raftDirectory.resolve(groupId + DELETED_SUFFIX);
+        if (Files.exists(log(groupId))) {
+            FileTree.delete(deleted);
+            disk.rename(log(groupId), deleted);
+            disk.syncDirectory(raftDirectory);
+        }
+        FileTree.delete(deleted);
         if (quarantined.containsKey(groupId)) {
             quarantineDirectory.discard(groupId);
             quarantined.remove(groupId);

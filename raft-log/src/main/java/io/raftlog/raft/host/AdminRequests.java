@@ -38,13 +38,14 @@ final class AdminRequests {
                 clientId, server.getId(), callIds.incrementAndGet(), group, /* format= */ false));
     }
 
-    RaftClientReply remove(UUID groupId, boolean deleteLog) throws IOException {
+    /** Closes a group, and keeps its files. */
+    RaftClientReply remove(UUID groupId) throws IOException {
         return server.groupManagement(GroupManagementRequest.newRemove(
                 clientId,
                 server.getId(),
                 callIds.incrementAndGet(),
                 RaftGroupId.valueOf(groupId),
-                deleteLog,
+                /* deleteDirectory= */ false,
                 /* renameDirectory= */ false));
     }
 

@@ -68,7 +68,7 @@ final class GroupLifecycle {
         if (isHosted(groupId)) {
             // Ratis still hosts the replica, but it has no configuration or closed itself after being removed. Reopen
             // it, keeping its votes.
-            close(groupId, /* deleteLog= */ false);
+            close(groupId);
             closes.cancelExpectation(groupId);
         }
         if (!gate.admit(groupId, history)) {
@@ -111,27 +111,24 @@ final class GroupLifecycle {
             throw new IOException("this node is stopping");
         }
         if (isHosted(groupId)) {
-            close(groupId, /* deleteLog= */ false);
+            close(groupId);
         }
     }
 
     /** Closes a group and deletes its Raft log, even if it is quarantined. Does nothing for an unknown group. */
     void remove(UUID groupId) throws IOException {
         if (isHosted(groupId)) {
-            close(groupId, /* deleteLog= */ true);
+            closes.expectDeletion(groupId);
+            close(groupId);
         }
         gate.discard(groupId);
     }
 
-    private void close(UUID groupId, boolean deleteLog) throws IOException {
-        if (deleteLog) {
-            closes.expectDeletion(groupId);
-        } else {
-            closes.expect(groupId);
-        }
+    private void close(UUID groupId) throws IOException {
+        closes.expect(groupId);
         Optional<UUID> closed = bounded.of("group " + groupId, () -> {
             RatisStateMachine machine = machine(server.getDivision(RaftGroupId.valueOf(groupId)));
-            requireSuccess(requests.remove(groupId, deleteLog));
+            requireSuccess(requests.remove(groupId));
             machine.logClosed();
             return groupId;
         });

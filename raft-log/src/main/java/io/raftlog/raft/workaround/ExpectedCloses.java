@@ -1,5 +1,7 @@
 package io.raftlog.raft.workaround;
 
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,9 +16,12 @@ import java.util.function.Predicate;
  * <p>Thread-safe.
  */
 public final class ExpectedCloses {
+    /** The most deleted groups that are remembered. A group's last callbacks end long before so many others go. */
+    static final int MAX_DELETED = 4_096;
+
     private final Set<UUID> groups = ConcurrentHashMap.newKeySet();
-    /** The groups that are being deleted, not just closed. */
-    private final Set<UUID> deleted = ConcurrentHashMap.newKeySet();
+    /** The groups that are being deleted, not just closed, oldest first. */
+    private final Queue<UUID> deleted = new ConcurrentLinkedQueue<>();
 
     private volatile boolean all;
 
@@ -28,6 +33,9 @@ public final class ExpectedCloses {
     public void expectDeletion(UUID groupId) {
         deleted.add(groupId);
         groups.add(groupId);
+        if (deleted.size() > MAX_DELETED) {
+            groups.remove(deleted.remove());
+        }
     }
 
     /**
@@ -35,7 +43,7 @@ public final class ExpectedCloses {
      */
     public void cancelExpectation(UUID groupId) {
         groups.remove(groupId);
-        deleted.remove(groupId);
+        deleted.removeIf(groupId::equals);
     }
 
     /** Records that the whole server is about to close. */

@@ -4,6 +4,9 @@ import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.log.disk.Disk;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.lang.reflect.Proxy;
 import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.NewerFormatException;
@@ -84,6 +87,28 @@ class StartGateTest {
         assertThat(gate.quarantined()).isEmpty();
         admit(ReplicaHistory.UNKNOWN).orElseThrow().close();
         assertThat(start().quarantined()).isEmpty();
+    }
+
+    @Test
+    void aDeletionInterruptedByACrashIsCompletedAndQuarantinesNothing() throws IOException {
+        new SyntheticRaftLog(log(), 0, List.of(3, 3));
+        var crashed = new AtomicBoolean();
+        Disk local = new LocalDisk();
+        var crashing = (Disk) Proxy.newProxyInstance(
+                Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (disk, method, arguments) -> {
+                    if (crashed.get()) {
+                        throw new IOException("crashed");
+                    }
+                    crashed.set(method.getName().equals("rename"));
+                    return method.invoke(local, arguments);
+                });
+        try (StartGate before = StartGate.open(crashing, raft, failure -> {})) {
+            assertThatThrownBy(() -> before.discard(GROUP)).hasMessage("crashed");
+        }
+
+        start();
+
+        assertThat(raft).isEmptyDirectory();
     }
 
     @Test

@@ -35,4 +35,16 @@ class ExpectedClosesTest {
         assertThat(closes.expects(GROUP)).isTrue();
         assertThat(closes.expects(OTHER)).isTrue();
     }
+
+    @Test
+    void deletedGroupsDoNotAccumulate() {
+        closes.expectDeletion(GROUP);
+        closes.expectDeletion(OTHER);
+        for (int i = 1; i < ExpectedCloses.MAX_DELETED; i++) {
+            closes.expectDeletion(new UUID(-1, i));
+        }
+
+        assertThat(closes.expects(GROUP)).isFalse();
+        assertThat(closes.expects(OTHER)).isTrue();
+    }
 }
