@@ -12,6 +12,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.raftlog.broker.listener.grpc.RawHttp2;
+import io.raftlog.hostile.AnyMethod;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;

@@ -14,6 +14,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.raftlog.broker.listener.grpc.RawHttp2;
+import io.raftlog.hostile.AnyMethod;
 import io.raftlog.metadata.v1.RecoveryOrder;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;

@@ -11,7 +11,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.grpc.stub.ClientCalls;
-import io.raftlog.fault.hostile.GrpcFrames;
+import io.raftlog.hostile.AnyMethod;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
@@ -77,7 +77,7 @@ record GrpcTarget(FuzzedNode node) implements PortTarget {
                 longPoll ? FuzzedNode.LONG_POLL_MS : FuzzedNode.TIMEOUT_MS, TimeUnit.MILLISECONDS);
         try {
             var responses = ClientCalls.blockingServerStreamingCall(
-                    node.channel(), GrpcFrames.untyped(method), options, request);
+                    node.channel(), AnyMethod.of(method.getFullMethodName(), method.getType()), options, request);
             while (responses.hasNext()) {
                 assertNoInternalError(DynamicMessage.parseFrom(proto(method).getOutputType(), responses.next()));
             }

@@ -1,31 +1,49 @@
 package io.raftlog.chaos;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.raftlog.client.error.RefusedException;
+import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.fault.hostile.Attack;
 import io.raftlog.fault.hostile.Victim;
+import io.raftlog.fault.system.DutyCycle;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
 import io.raftlog.tools.cluster.NodeClassPath;
+import io.raftlog.verify.nodelog.LogRecord;
+import io.raftlog.verify.nodelog.NodeLogChecker;
+import io.raftlog.verify.nodelog.NodeLogFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs every {@link Attack} against a node process with 384 MiB of heap, which exits if it runs out of memory. */
-@LongRunning("a minute of attacks")
+/**
+ * Runs every {@link Attack} against a node process with 384 MiB of heap, which exits if it runs out of memory.
+ * {@link Victim} checks that another client is served meanwhile. The responses show that an attack has reached the code
+ * that it aims at.
+ */
+@Slow("a node process under attack")
 class HostileNodeTest {
     private static final long SEED = Long.getLong("raftlog.seed", System.nanoTime());
     private static final LocalCluster.Layout LAYOUT =
@@ -34,77 +52,195 @@ class HostileNodeTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private static Path folder;
 
-    private static LocalCluster cluster;
-    private static @Nullable Victim victim;
     private static int clusters;
+    /** The tests share a node, until an attack breaks it or leaves state. */
+    private static @Nullable Node shared;
+
+    private static final class Node {
+        final LocalCluster cluster = LocalCluster.create(folder.resolve("cluster-" + clusters++), LAYOUT);
+
+        @Nullable
+        Victim victim;
+
+        int partitions = Victim.PARTITIONS;
+        boolean reusable;
+
+        List<AbstractResponse> endure(Attack attack) throws IOException {
+            reusable = false;
+            if (victim == null) {
+                cluster.start();
+                victim = Victim.of(cluster, 1, "hostile", partitions);
+            }
+            List<AbstractResponse> responses = victim.endure(attack, new Random(SEED));
+            assertThat(cluster.node(1).state()).isEqualTo(NodeState.RUNNING);
+            assertThat(log()).noneMatch(new NodeLogChecker(1, List.of())::isUnexplained);
+            reusable = !attack.leavesState();
+            return responses;
+        }
+
+        List<LogRecord> log() throws IOException {
+            List<LogRecord> records = new ArrayList<>();
+            NodeLogFiles.read(cluster.node(1).logFile().resolveSibling(""), records::add);
+            return records;
+        }
+    }
+
+    private static Node node() {
+        shared = shared == null ? new Node() : shared;
+        return shared;
+    }
+
+    @AfterEach
+    void discardUsedUpNode() {
+        if (shared != null && !shared.reusable) {
+            discardNode();
+        }
+    }
 
     @AfterAll
-    static void stopNode() {
-        if (victim != null) {
-            try {
-                victim.close();
-            } finally {
-                cluster.end();
-            }
+    static void discardNode() {
+        if (shared != null) {
+            shared.cluster.end();
+            shared = null;
         }
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void anotherClientIsServedDuringAndAfter(Attack attack) throws IOException {
-        // The attacks share a node, unless one has broken it.
-        Victim shared = victim == null ? start() : victim;
-        victim = null;
-        try {
-            shared.endure(attack, new Random(SEED));
-
-            assertThat(cluster.node(1).state()).isEqualTo(NodeState.RUNNING);
-            assertThat(Files.readAllLines(cluster.node(1).logFile()))
-                    .filteredOn(line -> line.matches("\\S+ ERROR .*"))
-                    .isEmpty();
-            victim = shared;
-        } finally {
-            if (victim == null) {
-                cluster.end();
-            }
-        }
-    }
-
-    private static Victim start() {
-        cluster = LocalCluster.create(folder.resolve("cluster-" + clusters++), LAYOUT);
-        cluster.start();
-        return Victim.of(cluster, 1, Victim.PARTITIONS);
     }
 
     @Test
+    void patternsOfABillionInstructionsAreRefused() throws IOException {
+        List<AbstractResponse> responses = node().endure(Attack.PATTERNS);
+
+        assertThat(errors(responses, ApiKeys.LIST_TRANSACTIONS)).containsExactly(Errors.INVALID_REGULAR_EXPRESSION);
+        assertThat(errors(responses, ApiKeys.CONSUMER_GROUP_HEARTBEAT))
+                .containsExactly(Errors.INVALID_REGULAR_EXPRESSION);
+    }
+
+    @Test
+    void millionsOfEntriesCloseTheConnection() throws IOException {
+        assertThat(node().endure(Attack.HUGE_LISTS)).isEmpty();
+    }
+
+    @Test
+    void repetitionsAreAnsweredOnlyAFewTimes() throws IOException {
+        assertThat(node().endure(Attack.REPEATED_NAMES))
+                .extracting(response -> response.data() instanceof MetadataResponseData metadata
+                        ? metadata.topics().size()
+                        : ((DescribeConfigsResponseData) response.data())
+                                .results()
+                                .size())
+                .containsOnly(1, 4);
+    }
+
+    @Test
+    void batchesThatExpandAThousandfoldAreStoredAndSearched() throws IOException {
+        List<AbstractResponse> responses = node().endure(Attack.DECOMPRESSION_BOMBS);
+
+        assertThat(errors(responses, ApiKeys.PRODUCE)).containsExactly(Errors.NONE);
+        assertThat(errors(responses, ApiKeys.LIST_OFFSETS)).contains(Errors.NONE);
+    }
+
+    @LongRunning("CI has tests of these inputs without a node process")
+    @ParameterizedTest
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {
+                "PATTERNS",
+                "HUGE_LISTS",
+                "REPEATED_NAMES",
+                "DECOMPRESSION_BOMBS",
+                "FORGED_BATCHES",
+                "FORGED_LOG_LINES",
+                "PATHS",
+                "MANY_CLIENTS",
+                "STATE_FLOOD",
+                "TOPIC_FLOOD"
+            })
+    void anotherClientIsServedDuringAndAfter(Attack attack) throws IOException {
+        node().endure(attack);
+    }
+
+    @LongRunning("CI has tests of these inputs without a node process")
+    @Test
+    void forgedBatchesNamesAndLogLinesHaveNoEffect() throws IOException {
+        assertThat(errors(node().endure(Attack.FORGED_BATCHES), ApiKeys.PRODUCE))
+                .contains(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+                .containsAnyOf(Errors.CORRUPT_MESSAGE, Errors.INVALID_RECORD);
+        assertThat(errors(node().endure(Attack.PATHS), ApiKeys.CREATE_TOPICS))
+                .containsExactly(Errors.INVALID_TOPIC_EXCEPTION);
+
+        node().endure(Attack.FORGED_LOG_LINES);
+
+        assertThat(node().log())
+                .filteredOn(record -> record.message().contains("forged line"))
+                .extracting(LogRecord::level)
+                .containsOnly("INFO");
+    }
+
+    @LongRunning("thousands of connections")
+    @Test
+    void thousandsOfClientsAreAllServed() throws IOException {
+        assumeTrue(OpenFileLimit.now().sockets() > 4_096, "needs ulimit -n above 16,384");
+
+        assertThat(node().endure(Attack.MANY_CLIENTS)).hasSize(Attack.CLIENTS);
+    }
+
+    @LongRunning("fills a node with members and producers")
+    @Test
+    void stateThatPilesUpIsRefusedBeforeTheHeapIsFull() throws IOException {
+        List<AbstractResponse> responses = node().endure(Attack.STATE_FLOOD);
+
+        assertThat(errors(responses, ApiKeys.JOIN_GROUP)).contains(Errors.NONE, Errors.POLICY_VIOLATION);
+        assertThat(errors(responses, ApiKeys.PRODUCE)).contains(Errors.NONE, Errors.POLICY_VIOLATION);
+    }
+
+    @LongRunning("a node that is short of CPU")
+    @Test
+    void aStarvedNodeServesANewTopicBesideAnotherClientsHundred() throws IOException {
+        node().endure(Attack.SLOW_HTTP);
+        long pid = node().cluster.node(1).pid().orElseThrow();
+
+        try (DutyCycle quarter = DutyCycle.start(pid, Duration.ofMillis(25), Duration.ofMillis(75))) {
+            assertThat(errors(node().endure(Attack.TOPIC_FLOOD), ApiKeys.CREATE_TOPICS))
+                    .containsExactly(Errors.NONE);
+            Victim.of(node().cluster, 1, "single", 1);
+        }
+    }
+
+    @LongRunning("starts a node of its own")
+    @Test
     void connectionsDoNotUseUpTheOpenFiles() throws Exception {
-        LocalCluster limited = LocalCluster.create(folder.resolve("few-files"), LAYOUT.withFirstPort(25_801));
-        // The first start writes the node's configuration.
-        limited.start();
-        limited.stop();
-        Path node = limited.node(1).data().resolveSibling("");
-        Process process = new ProcessBuilder(
+        discardNode();
+        Process start = new ProcessBuilder(
                         "sh",
                         "-c",
-                        "ulimit -n 400 && exec \"$@\" server start --config node.properties",
+                        "ulimit -n 400 && exec \"$@\"",
                         "sh",
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "@jvm.options",
                         "-cp",
                         NodeClassPath.ofThisBuild(),
-                        NodeClassPath.MAIN_CLASS)
-                .directory(node.toFile())
+                        NodeClassPath.MAIN_CLASS,
+                        "local",
+                        "start",
+                        "--data",
+                        node().cluster.root().toString())
                 .redirectErrorStream(true)
-                .redirectOutput(node.resolve("limited.log").toFile())
                 .start();
-        try (Victim fewFiles = await().atMost(Duration.ofMinutes(2))
-                .ignoreException(RefusedException.class)
-                .until(() -> Victim.of(limited, 1, 1), connected -> true)) {
-            for (Attack attack : List.of(Attack.IDLE_CONNECTIONS, Attack.STALLED_REQUESTS, Attack.IDLE_CONNECTIONS)) {
-                fewFiles.endure(attack, new Random(SEED));
+        String printed = new String(start.getInputStream().readAllBytes(), UTF_8);
+        assertThat(start.waitFor()).as(printed).isZero();
+        node().partitions = 1;
+
+        try {
+            for (Attack attack : List.of(Attack.IDLE_CONNECTIONS, Attack.STALLED_REQUESTS, Attack.MANY_CLIENTS)) {
+                node().endure(attack);
             }
         } finally {
-            process.destroyForcibly().waitFor();
+            discardNode();
         }
+    }
+
+    private static Set<Errors> errors(List<AbstractResponse> responses, ApiKeys api) {
+        return responses.stream()
+                .filter(response -> response.apiKey() == api)
+                .flatMap(response -> response.errorCounts().keySet().stream())
+                .collect(Collectors.toSet());
     }
 }

@@ -39,7 +39,9 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
      */
     private static final double DAMAGEABLE_FRACTION = 0.7;
 
-    private static final long MIN_FILE_BYTES = 4 << 10;
+    /** Ratis preallocates this much of a Raft log. A file of that size may be mostly zeros, as that of a new topic is. */
+    private static final long PREALLOCATED_BYTES = 4 << 10;
+
     private static final String LOG = ".log";
     private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -91,7 +93,7 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
                             || file.getFileName().toString().startsWith("log_"))
                     .filter(file -> partitions.stream().anyMatch(file.toString()::contains))
                     .filter(Files::isRegularFile)
-                    .filter(file -> file.toFile().length() >= MIN_FILE_BYTES)
+                    .filter(file -> file.toFile().length() > PREALLOCATED_BYTES)
                     .sorted()
                     .toList();
         }

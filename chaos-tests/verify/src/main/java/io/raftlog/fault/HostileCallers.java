@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Runs every {@link Attack} against a node, in an order that the seed determines. The injection fails if the node stops
- * serving another client.
+ * Runs every {@link Attack} that leaves no state against a node, in an order that the seed determines. The injection
+ * fails if the node stops serving another client.
  */
 public record HostileCallers(int node, long seed) implements NodeFault {
     @Override
@@ -26,10 +26,12 @@ public record HostileCallers(int node, long seed) implements NodeFault {
     public void inject(Testbed testbed) {
         var random = new Random(seed);
         List<Attack> attacks = new ArrayList<>(List.of(Attack.values()));
+        attacks.removeIf(Attack::leavesState);
         Collections.shuffle(attacks, random);
-        try (Victim victim = Victim.of(testbed.cluster(), node, Victim.PARTITIONS)) {
-            attacks.forEach(attack -> victim.endure(attack, random));
-        }
+        Victim victim = Victim.of(testbed.cluster(), node, "hostile", Victim.PARTITIONS);
+        attacks.forEach(attack -> victim.endure(attack, random));
+        // The topic has one replica, so it would not survive the faults that follow.
+        victim.deleteTopic();
     }
 
     @Override

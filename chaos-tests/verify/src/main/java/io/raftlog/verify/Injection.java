@@ -1,5 +1,6 @@
 package io.raftlog.verify;
 
+import io.raftlog.client.error.RaftlogException;
 import io.raftlog.fault.Fault;
 import io.raftlog.fault.Testbed;
 import io.raftlog.history.Details;
@@ -74,7 +75,7 @@ final class Injection {
             step.run();
         } catch (LocalClusterException e) {
             problem += e.getMessage() + " " + String.join("\n", e.advice());
-        } catch (UncheckedIOException | IllegalStateException e) {
+        } catch (UncheckedIOException | IllegalStateException | RaftlogException e) {
             problem += e;
         }
     }

@@ -47,7 +47,8 @@ public final class ProduceHandler {
          * The number of the producer's transaction, see {@link io.raftlog.partition.TransactionPart}. Fails if the
          * producer has another transactional id, or no open transaction that includes the partition.
          */
-        CompletableFuture<Long> number(String transactionalId, long producerId, short producerEpoch, PartitionId partition);
+        CompletableFuture<Long> number(
+                String transactionalId, long producerId, short producerEpoch, PartitionId partition);
     }
 
     private enum Origin {
@@ -121,7 +122,8 @@ public final class ProduceHandler {
      * @return a future for each batch; they succeed or fail independently
      */
     public List<CompletableFuture<Appended>> append(PartitionId id, String transactionalId, List<ByteBuffer> batches) {
-        return withinLimit(id, batches, () -> append(producerOf(id, batches), transactionalId, batches, new AppendOrder()));
+        return withinLimit(
+                id, batches, () -> append(producerOf(id, batches), transactionalId, batches, new AppendOrder()));
     }
 
     /**
@@ -130,7 +132,8 @@ public final class ProduceHandler {
      *
      * @param order the ordering state of the producer's connection
      */
-    public List<CompletableFuture<Appended>> append(PartitionId id, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
+    public List<CompletableFuture<Appended>> append(
+            PartitionId id, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
         return append(new Sender(id, order), transactionalId, batches, order);
     }
 
@@ -139,7 +142,8 @@ public final class ProduceHandler {
         return new Sender(id, readable ? RecordBatch.of(batches.get(0)).producerId() : RecordBatch.NO_PRODUCER_ID);
     }
 
-    private List<CompletableFuture<Appended>> append(Sender sender, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
+    private List<CompletableFuture<Appended>> append(
+            Sender sender, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
         AppendOrder fences = fencesFor(batches, order);
         return batches.stream().anyMatch(batch -> matches(batch, RecordBatch::isTransactional))
                 ? batches.stream()
@@ -257,7 +261,8 @@ public final class ProduceHandler {
     }
 
     /** Appends one batch. A transactional batch belongs to the transaction that its producer has open now. */
-    private CompletableFuture<Appended> appendInTransaction(Sender sender, String transactionalId, ByteBuffer bytes, AppendOrder order) {
+    private CompletableFuture<Appended> appendInTransaction(
+            Sender sender, String transactionalId, ByteBuffer bytes, AppendOrder order) {
         if (!matches(bytes, RecordBatch::isTransactional)) {
             return validateAndAppend(sender, List.of(bytes), LocalPartition::append, Origin.PRODUCER, order)
                     .get(0);

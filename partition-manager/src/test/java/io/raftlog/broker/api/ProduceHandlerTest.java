@@ -229,7 +229,8 @@ class ProduceHandlerTest {
         List<Runnable> waiting = new ArrayList<>();
         node.codecs = waiting::add;
         node.host(id).loseLeadershipTo(3);
-        var refused = handler.append(id, "", List.of(MemoryNode.batch(10)), order).get(0);
+        var refused =
+                handler.append(id, "", List.of(MemoryNode.batch(10)), order).get(0);
         var later = handler.append(id, "", List.of(keyed(CompressionCodec.GZIP, "k")), order)
                 .get(0);
         order.refusalSent(id);
@@ -253,7 +254,8 @@ class ProduceHandlerTest {
                 handler.append(id, "", List.of(MemoryNode.batch(10, 7)), order).get(0));
         node.host(id).loseLeadershipTo(MemoryNode.NODE);
 
-        var retry = handler.append(id, "", List.of(MemoryNode.batch(10, 7)), order).get(0);
+        var retry =
+                handler.append(id, "", List.of(MemoryNode.batch(10, 7)), order).get(0);
 
         assertThat(retry.join().baseOffset()).isZero();
     }

@@ -85,7 +85,8 @@ class TransactionGateTest {
         PartitionId other = new PartitionId(partition.topicId(), 1);
         enlist(other);
 
-        assertThat(gate.number("tx", producer.producerId(), producer.epoch(), other)).isCompleted();
+        assertThat(gate.number("tx", producer.producerId(), producer.epoch(), other))
+                .isCompleted();
 
         Begun successor = next();
         assertThat(MemoryNode.failure(gate.number("tx", producer.producerId(), producer.epoch(), partition))

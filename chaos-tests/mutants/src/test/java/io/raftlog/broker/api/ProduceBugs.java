@@ -26,7 +26,11 @@ public final class ProduceBugs {
      * busy, but accepts later batches.
      */
     public static List<CompletableFuture<AppendResult.Appended>> refusedIfBusy(
-            ProduceHandler handler, PartitionId id, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
+            ProduceHandler handler,
+            PartitionId id,
+            String transactionalId,
+            List<ByteBuffer> batches,
+            AppendOrder order) {
         AtomicLong pending = PENDING_BYTES.computeIfAbsent(id, first -> new AtomicLong());
         List<CompletableFuture<AppendResult.Appended>> results = new ArrayList<>();
         for (ByteBuffer batch : batches) {

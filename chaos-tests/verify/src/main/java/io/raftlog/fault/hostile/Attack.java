@@ -8,9 +8,11 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
+import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GroupHeartbeatRequest;
 import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.ListOffsetsRequest;
 import io.raftlog.protocol.v1.OwnedPartitions;
 import io.raftlog.protocol.v1.Subscription;
 import io.raftlog.record.RecordBatch;
@@ -18,6 +20,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.ObjectOutputStream;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -25,16 +28,28 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.ByteUtils;
@@ -49,14 +64,18 @@ public enum Attack {
     PATTERNS(Attack::patterns),
     /** Millions of empty tagged fields in a request header. */
     TAGGED_FIELDS(Attack::taggedFields),
-    /** Lists with millions of entries, plain and compressed, and lists that repeat a name with a large answer. */
+    /** Lists with more entries than a request may have: flat, nested and compressed. */
     HUGE_LISTS(Attack::hugeLists),
+    /** Lists that repeat a name with a large answer. */
+    REPEATED_NAMES(Attack::repeatedNames),
     /** Small batches that decompress to the maximum size, in every codec, and concurrent searches by time in them. */
     DECOMPRESSION_BOMBS(Attack::decompressionBombs),
     /** Batches with the id of another producer, and with a payload that its codec cannot read. */
     FORGED_BATCHES(Attack::forgedBatches),
     /** A client id that contains a line of a log. */
     FORGED_LOG_LINES(Attack::forgedLogLines),
+    /** Names that would leave a directory, and requests for a replica's files from a stranger. */
+    PATHS(Attack::paths),
     /** Proposals, appends and votes from a stranger, and from a caller that poses as another node. */
     FORGED_RAFT_FRAMES(Attack::forgedRaftFrames),
     /** Large requests that never end, on all ports at once. */
@@ -65,15 +84,23 @@ public enum Attack {
     UNREAD_RESPONSES(Attack::unreadResponses),
     /** More connections than a port admits, on all ports at once. */
     IDLE_CONNECTIONS(Attack::idleConnections),
+    /** Thousands of Kafka clients that each make a request and stay connected, as behind a proxy. */
+    MANY_CLIENTS(Attack::manyClients),
     /** HTTP requests that end after their first byte, or within their headers. */
     SLOW_HTTP(Attack::slowHttp),
     /** Floods of HTTP/2 frames that cost the caller less than the node. */
     HTTP2_FLOODS(Attack::http2Floods),
     /** Random bytes, impossible lengths and serialized Java objects, also behind a valid beginning. */
-    NOISE(Attack::noise);
+    NOISE(Attack::noise),
+    /** Group members and idempotent producers, until the node refuses more. */
+    STATE_FLOOD(Attack::stateFlood),
+    /** A request for a hundred topics, and many requests that each create the same topic automatically. */
+    TOPIC_FLOOD(Attack::topicFlood);
 
-    /** The line that {@link #FORGED_LOG_LINES} tries to write to a node's log. */
-    public static final String FORGED_LINE = "2026-01-01T00:00:00.000Z ERROR [main] i.r.b.Node: forged line";
+    /** The number of connections of {@link #MANY_CLIENTS}. Each of the attacker's addresses has more than 1,000. */
+    public static final int CLIENTS = 3_100;
+
+    private static final String FORGED_LINE = "2026-01-01T00:00:00.000Z ERROR [main] i.r.b.Node: forged line";
 
     private static final String GROUP = "hostile";
     private static final int MIB = 1 << 20;
@@ -91,6 +118,11 @@ public enum Attack {
         this.launcher = launcher;
     }
 
+    /** Whether the attack's effect outlasts it. It fills a limit of the cluster, and other clients cannot add to that. */
+    public boolean leavesState() {
+        return this == STATE_FLOOD || this == TOPIC_FLOOD;
+    }
+
     void launch(Target target, Attacker attacker, Random random) throws IOException {
         launcher.launch(target, attacker, random);
     }
@@ -102,7 +134,7 @@ public enum Attack {
                 "(a{999})".repeat(3_000),
                 "(".repeat(10_000) + ")".repeat(10_000))) {
             var list = new ListTransactionsRequestData().setTransactionalIdPattern(pattern);
-            attacker.request(target.kafka(), 1, KafkaFrames.request(list, 2));
+            attacker.request(target.kafka(), CONCURRENCY, KafkaFrames.request(list, 2));
             var join = new ConsumerGroupHeartbeatRequestData()
                     .setGroupId(GROUP)
                     .setMemberId("member")
@@ -117,8 +149,7 @@ public enum Attack {
                     .setOwned(OwnedPartitions.getDefaultInstance())
                     .setSubscription(Subscription.newBuilder().setPattern(pattern))
                     .build();
-            attacker.call(
-                    target.grpc(), GroupsGrpc.getGroupHeartbeatMethod(), heartbeat.toByteArray(), CallOptions.DEFAULT);
+            attacker.call(GroupsGrpc.getGroupHeartbeatMethod(), heartbeat, CallOptions.DEFAULT);
         }
     }
 
@@ -137,22 +168,33 @@ public enum Attack {
     }
 
     private static void hugeLists(Target target, Attacker attacker, Random random) throws IOException {
-        byte[] emptyEntries = new byte[16_000_000];
-        for (int at = 0; at < emptyEntries.length; at += 2) {
-            emptyEntries[at] = 0x0a; // Field 1, followed by the length 0.
-        }
+        var emptyEntries = ListOffsetsRequest.newBuilder()
+                .addAllPartitions(Collections.nCopies(
+                        8_000_000, io.raftlog.protocol.v1.ListOffsetsPartition.getDefaultInstance()))
+                .build();
         for (CallOptions options : List.of(CallOptions.DEFAULT, CallOptions.DEFAULT.withCompression("gzip"))) {
-            attacker.call(target.grpc(), BrokerGrpc.getListOffsetsMethod(), emptyEntries, options);
+            attacker.call(BrokerGrpc.getListOffsetsMethod(), emptyEntries, options);
         }
-        var topics = GetMetadataRequest.newBuilder().addAllTopics(Collections.nCopies(60_000, target.topic()));
-        attacker.call(
-                target.grpc(),
-                ClusterGrpc.getGetMetadataMethod(),
-                topics.build().toByteArray(),
-                CallOptions.DEFAULT);
         attacker.request(target.kafka(), 1, metadata(target.topic(), 60_000));
         attacker.request(target.kafka(), 1, metadata("", 8_000_000));
         attacker.request(target.kafka(), 1, listOffsets(target, -1, 1_000_000));
+        var group =
+                new OffsetFetchRequestGroup().setTopics(Collections.nCopies(30_000, new OffsetFetchRequestTopics()));
+        var nested = new OffsetFetchRequestData().setGroups(Collections.nCopies(100, group));
+        attacker.request(target.kafka(), CONCURRENCY, KafkaFrames.request(nested, 8));
+    }
+
+    private static void repeatedNames(Target target, Attacker attacker, Random random) throws IOException {
+        var topics = GetMetadataRequest.newBuilder().addAllTopics(Collections.nCopies(60_000, target.topic()));
+        attacker.call(ClusterGrpc.getGetMetadataMethod(), topics.build(), CallOptions.DEFAULT);
+        var topic = new DescribeConfigsResource()
+                .setResourceType(ConfigResource.Type.TOPIC.id())
+                .setResourceName(target.topic());
+        var configs = new DescribeConfigsRequestData()
+                .setIncludeDocumentation(true)
+                .setResources(Collections.nCopies(30_000, topic));
+        attacker.request(target.kafka(), 1, metadata(target.topic(), 30_000));
+        attacker.request(target.kafka(), CONCURRENCY, KafkaFrames.request(configs, 4));
     }
 
     private static byte[] metadata(String topic, int times) {
@@ -170,7 +212,8 @@ public enum Attack {
     private static void decompressionBombs(Target target, Attacker attacker, Random random) throws IOException {
         byte[] zeros = new byte[RecordBatch.MAX_UNCOMPRESSED_BYTES - 64];
         for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
-            long timestamp = System.currentTimeMillis();
+            // The bombs are newer than the bystander's records, so that the searches find them.
+            long timestamp = System.currentTimeMillis() + Duration.ofMinutes(10).toMillis();
             var bomb = MemoryRecords.withRecords(Compression.of(codec).build(), new SimpleRecord(timestamp, zeros));
             attacker.request(target.kafka(), CONCURRENCY, produce(target, bomb));
             attacker.awaitAnswers();
@@ -179,8 +222,8 @@ public enum Attack {
         }
     }
 
-    private static byte[] produce(Target target, MemoryRecords batch) {
-        return KafkaFrames.produce(target.topic(), target.partition(), batch);
+    private static byte[] produce(Target target, MemoryRecords... batches) {
+        return KafkaFrames.produce(target.topic(), target.partition(), batches);
     }
 
     private static void forgedBatches(Target target, Attacker attacker, Random random) throws IOException {
@@ -203,8 +246,30 @@ public enum Attack {
                 .setProtocolType("consumer")
                 .setSessionTimeoutMs(6_000)
                 .setRebalanceTimeoutMs(1_000);
-        join.protocols().add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("range"));
+        join.protocols().add(new JoinGroupRequestProtocol().setName("range"));
         attacker.request(target.kafka(), 1, KafkaFrames.framed(KafkaFrames.unframed(join, 4, "x\n" + FORGED_LINE)));
+    }
+
+    private static void paths(Target target, Attacker attacker, Random random) throws IOException {
+        List<String> names = List.of("../x", "..", ".", "/tmp/x", "a/b", "a\\b", "a\0b", "a\nb", "a".repeat(250));
+        attacker.request(target.kafka(), 1, createTopics(names.stream()));
+        for (String name : names) {
+            var create = CreateTopicRequest.newBuilder().setName(name).build();
+            attacker.call(ClusterGrpc.getCreateTopicMethod(), create, CallOptions.DEFAULT);
+            attacker.stall(target.http(), 1, ascii("GET /" + name + " HTTP/1.1\r\nHost: h\r\n\r\n"));
+        }
+        byte[] stranger = RaftFrames.open(target.clusterId(), RaftFrames.STRANGER);
+        for (String method : List.of("partition-seeds", "metadata-seeds")) {
+            attacker.request(target.raft(), 1, Bytes.concat(stranger, RaftFrames.stream(method)));
+        }
+    }
+
+    /** Returns a request that does not wait for the leaders of its topics. */
+    private static byte[] createTopics(Stream<String> names) {
+        var request = new CreateTopicsRequestData().setTimeoutMs(0);
+        names.forEach(name -> request.topics()
+                .add(new CreatableTopic().setName(name).setNumPartitions(1).setReplicationFactor((short) 1)));
+        return KafkaFrames.request(request, 5);
     }
 
     private static void forgedRaftFrames(Target target, Attacker attacker, Random random) throws IOException {
@@ -215,18 +280,23 @@ public enum Attack {
                 for (byte[] frame : List.of(
                         RaftFrames.propose(group, new byte[] {(byte) 0xff}),
                         RaftFrames.append(group, sender, target.nodeId(), Long.MAX_VALUE),
-                        RaftFrames.vote(group, sender, target.nodeId(), Long.MAX_VALUE))) {
+                        RaftFrames.vote(group, sender, target.nodeId(), Long.MAX_VALUE),
+                        RaftFrames.preVote(group, sender, target.nodeId(), Long.MAX_VALUE))) {
                     attacker.request(target.raft(), 1, Bytes.concat(RaftFrames.preamble(), frame));
                     attacker.request(
                             target.raft(), 1, Bytes.concat(RaftFrames.open(target.clusterId(), sender), frame));
                 }
             }
+            // All senders at once would exceed the port's connections, and be evicted before their frames are read.
+            attacker.awaitAnswers();
         }
     }
 
     /** Returns the ids that a caller of the Raft port claims: one that no node has, and those of all nodes. */
     private static int[] senders(Target target) {
-        return IntStream.concat(IntStream.of(99), target.nodes().stream().mapToInt(id -> id))
+        return IntStream.concat(
+                        IntStream.of(RaftFrames.STRANGER),
+                        target.nodes().stream().mapToInt(id -> id))
                 .toArray();
     }
 
@@ -262,8 +332,12 @@ public enum Attack {
     private static void idleConnections(Target target, Attacker attacker, Random random) throws IOException {
         attacker.stall(target.raft(), 300, RaftFrames.preamble());
         attacker.stall(target.http(), 300, new byte[0]);
-        attacker.stall(target.kafka(), 3_100, new byte[0]);
         attacker.stall(target.grpc(), 2_100, GrpcFrames.preface());
+        attacker.stall(target.kafka(), 4_500, new byte[0]);
+    }
+
+    private static void manyClients(Target target, Attacker attacker, Random random) throws IOException {
+        attacker.request(target.kafka(), CLIENTS, KafkaFrames.request(new ApiVersionsRequestData(), 0));
     }
 
     private static void slowHttp(Target target, Attacker attacker, Random random) throws IOException {
@@ -312,6 +386,55 @@ public enum Attack {
             byte[] frames = repeated(RaftFrames.MAX_KIND, kind -> RaftFrames.frame(kind, randomBytes(random, 100)));
             attacker.stall(target.raft(), 1, Bytes.concat(RaftFrames.open(target.clusterId(), sender), frames));
         }
+    }
+
+    private static void stateFlood(Target target, Attacker attacker, Random random) throws IOException {
+        untilRefused(target, attacker, ApiKeys.JOIN_GROUP, 400, member -> {
+            var join = new JoinGroupRequestData()
+                    .setGroupId(GROUP + member)
+                    .setProtocolType("other")
+                    .setSessionTimeoutMs(600_000)
+                    .setRebalanceTimeoutMs(600_000);
+            join.protocols().add(new JoinGroupRequestProtocol().setName("any").setMetadata(new byte[1_000_000]));
+            return KafkaFrames.request(join, 3);
+        });
+        untilRefused(
+                target,
+                attacker,
+                ApiKeys.PRODUCE,
+                100,
+                request -> produce(
+                        target,
+                        IntStream.range(0, 10_000)
+                                .mapToObj(id -> MemoryRecords.withIdempotentRecords(
+                                        Compression.NONE,
+                                        1_000_000L * (request + 1) + id,
+                                        (short) 0,
+                                        0,
+                                        new SimpleRecord(new byte[0])))
+                                .toArray(MemoryRecords[]::new)));
+    }
+
+    /** Sends requests, several at a time, until one is refused for a limit. */
+    private static void untilRefused(
+            Target target, Attacker attacker, ApiKeys api, int maxRequests, IntFunction<byte[]> request)
+            throws IOException {
+        for (int sent = 0; sent < maxRequests; sent += CONCURRENCY) {
+            for (int i = 0; i < CONCURRENCY; i++) {
+                attacker.request(target.kafka(), 1, request.apply(sent + i));
+            }
+            attacker.awaitAnswers();
+            if (attacker.kafkaResponses().stream()
+                    .anyMatch(response ->
+                            response.apiKey() == api && response.errorCounts().containsKey(Errors.POLICY_VIOLATION))) {
+                return;
+            }
+        }
+    }
+
+    private static void topicFlood(Target target, Attacker attacker, Random random) throws IOException {
+        attacker.request(target.kafka(), 1, createTopics(IntStream.range(0, 100).mapToObj(i -> "flood-" + i)));
+        attacker.request(target.kafka(), 100, metadata("flood", 1));
     }
 
     private static byte[] repeated(int count, IntFunction<byte[]> part) {

@@ -8,6 +8,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.raftlog.model.NodeAddress;
 import java.io.Closeable;
+import java.io.EOFException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.BindException;
@@ -21,6 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The connections of one attack. Writes never block, because a node may stop reading from a connection.
@@ -36,18 +39,26 @@ final class Attacker implements Closeable {
     /** On the loopback interface, connections come from this many addresses. The first is also that of other clients. */
     private static final int SOURCE_ADDRESSES = 3;
 
+    private final Target target;
     private final List<Connection> connections = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final List<Future<?>> calls = new ArrayList<>();
     private final long maxConnections = freeFiles() / 2;
 
     private static final class Connection {
+        final NodeAddress port;
         final SocketChannel socket;
         final ByteBuffer unsent;
+        final ByteBuffer answerLength = ByteBuffer.allocate(Integer.BYTES);
+
+        @Nullable
+        ByteBuffer answer;
+
         boolean awaitsAnswer;
 
-        Connection(SocketChannel socket, byte[] bytes, boolean awaitsAnswer) {
-            this.socket = socket;
+        Connection(NodeAddress port, byte[] bytes, boolean awaitsAnswer) throws IOException {
+            this.port = port;
+            this.socket = SocketChannel.open();
             this.unsent = ByteBuffer.wrap(bytes);
             this.awaitsAnswer = awaitsAnswer;
         }
@@ -59,7 +70,7 @@ final class Attacker implements Closeable {
                         ? socket.write(unsent.slice(unsent.position(), Math.min(unsent.remaining(), CHUNK_BYTES)))
                         : 0;
                 unsent.position(unsent.position() + sent);
-                awaitsAnswer = awaitsAnswer && socket.read(ByteBuffer.allocate(1)) == 0;
+                awaitsAnswer = awaitsAnswer && !readAnswer();
                 return sent > 0;
             } catch (IOException closedByNode) {
                 unsent.position(unsent.limit());
@@ -67,9 +78,31 @@ final class Attacker implements Closeable {
                 return false;
             }
         }
+
+        /** Returns whether the first frame that the node sends is complete. */
+        private boolean readAnswer() throws IOException {
+            if (answer == null && fill(answerLength)) {
+                answer = ByteBuffer.allocate(answerLength.getInt(0));
+            }
+            return answer != null && fill(answer);
+        }
+
+        private boolean fill(ByteBuffer buffer) throws IOException {
+            if (socket.read(buffer) < 0) {
+                throw new EOFException();
+            }
+            return !buffer.hasRemaining();
+        }
     }
 
-    /** Sends a complete request on each of several new connections. The node must answer or close each. */
+    Attacker(Target target) {
+        this.target = target;
+    }
+
+    /**
+     * Sends a complete request on each of several new connections to the Kafka or the Raft port. The node must answer or
+     * close each.
+     */
     void request(NodeAddress port, int count, byte[] request) throws IOException {
         open(port, count, request, true);
     }
@@ -80,18 +113,19 @@ final class Attacker implements Closeable {
     }
 
     /** Starts a gRPC call on a new connection. The node must end it, with any status. */
-    void call(NodeAddress port, MethodDescriptor<?, ?> method, byte[] message, CallOptions options) {
-        ManagedChannel channel = NettyChannelBuilder.forAddress(port.host(), port.port())
+    <Q> void call(MethodDescriptor<Q, ?> method, Q message, CallOptions options) {
+        ManagedChannel channel = NettyChannelBuilder.forAddress(
+                        target.grpc().host(), target.grpc().port())
                 .usePlaintext()
                 .build();
         channels.add(channel);
-        calls.add(ClientCalls.futureUnaryCall(channel.newCall(GrpcFrames.untyped(method), options), message));
+        calls.add(ClientCalls.futureUnaryCall(channel.newCall(method, options), message));
     }
 
     private void open(NodeAddress port, int count, byte[] bytes, boolean awaitsAnswer) throws IOException {
         var address = new InetSocketAddress(port.host(), port.port());
         for (int i = 0; i < count && connections.size() < maxConnections; i++) {
-            var connection = new Connection(SocketChannel.open(), bytes, awaitsAnswer);
+            var connection = new Connection(port, bytes, awaitsAnswer);
             connections.add(connection);
             // A reset leaves no socket in TIME_WAIT, where thousands would use up the ephemeral ports.
             connection.socket.setOption(StandardSocketOptions.SO_LINGER, 0);
@@ -125,7 +159,7 @@ final class Attacker implements Closeable {
     }
 
     /** Blocks until all bytes are sent, or the node has stopped reading them. */
-    void flush() {
+    private void flush() {
         long progressNanos = System.nanoTime();
         while (connections.stream().anyMatch(connection -> connection.unsent.hasRemaining())
                 && System.nanoTime() - progressNanos < STALL_TIMEOUT.toNanos()) {
@@ -135,17 +169,45 @@ final class Attacker implements Closeable {
         }
     }
 
-    /** Blocks until every request and call has an answer or a closed connection. Throws after the timeout. */
+    /**
+     * Lets the {@link Bystander} call while the node works on the requests so far. Then blocks until each of them has an
+     * answer or a closed connection. The timeout starts again with each one, so a slow machine may take longer.
+     */
     void awaitAnswers() throws IOException {
-        long deadline = System.nanoTime() + Victim.TIMEOUT.toNanos();
-        while (connections.stream().anyMatch(connection -> connection.awaitsAnswer)
-                || !calls.stream().allMatch(Future::isDone)) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new IOException(
-                        "neither an answer nor a closed connection in " + Victim.TIMEOUT.toSeconds() + " s");
+        flush();
+        new Bystander(target).call();
+        long progressNanos = System.nanoTime();
+        for (long before = unanswered(); before > 0; ) {
+            boolean sent = advance();
+            long after = unanswered();
+            if (sent || after < before) {
+                progressNanos = System.nanoTime();
+            } else if (System.nanoTime() - progressNanos > Victim.TIMEOUT.toNanos()) {
+                throw new IOException(after + " requests got neither an answer nor a closed connection in "
+                        + Victim.TIMEOUT.toSeconds() + " s");
             }
-            advance();
+            before = after;
         }
+    }
+
+    private long unanswered() {
+        return connections.stream()
+                        .filter(connection -> connection.awaitsAnswer)
+                        .count()
+                + calls.stream().filter(call -> !call.isDone()).count();
+    }
+
+    /** Returns the responses that have arrived on the Kafka port, in the order of their requests. */
+    List<AbstractResponse> kafkaResponses() {
+        List<AbstractResponse> responses = new ArrayList<>();
+        for (Connection connection : connections) {
+            ByteBuffer answer = connection.answer;
+            if (connection.port.equals(target.kafka()) && answer != null && !answer.hasRemaining()) {
+                responses.add(KafkaFrames.response(
+                        connection.unsent.array(), answer.duplicate().flip()));
+            }
+        }
+        return responses;
     }
 
     private boolean advance() {

@@ -21,11 +21,10 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.message.ProduceResponseData;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.ProduceResponse;
 
 /**
  * A well-behaved client. It uses new connections and never retries, so a refused connection or request is a failure.
@@ -38,7 +37,10 @@ public record Bystander(Target target) {
     private static final byte[] VALUE = "bystander".getBytes(US_ASCII);
     private static final String HTTP_OK = "HTTP/1.1 200";
 
-    /** Writes a record on the Kafka port, reads it on the gRPC port, and checks liveness on the HTTP port. */
+    /**
+     * Writes a record on the Kafka port, reads it on the gRPC port, checks liveness on the HTTP port, and exchanges
+     * handshakes on the Raft port.
+     */
     public void call() throws IOException {
         String port = "Kafka";
         try {
@@ -47,6 +49,8 @@ public record Bystander(Target target) {
             fetch(offset);
             port = "HTTP";
             checkLiveness();
+            port = "Raft";
+            exchange(target.raft(), RaftFrames.open(target.clusterId(), RaftFrames.STRANGER));
         } catch (IOException | StatusRuntimeException e) {
             throw new IOException("another client was not served on the " + port + " port: " + e, e);
         }
@@ -71,22 +75,27 @@ public record Bystander(Target target) {
     /** Writes a record on the Kafka port, and returns its offset. */
     public long produce() throws IOException {
         var batch = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(System.currentTimeMillis(), VALUE));
-        try (Socket socket = send(target.kafka(), KafkaFrames.produce(target.topic(), target.partition(), batch))) {
+        byte[] request = KafkaFrames.produce(target.topic(), target.partition(), batch);
+        var response = (ProduceResponse) KafkaFrames.response(request, exchange(target.kafka(), request));
+        var partition = response.data()
+                .responses()
+                .iterator()
+                .next()
+                .partitionResponses()
+                .get(0);
+        if (partition.errorCode() != Errors.NONE.code()) {
+            throw new IOException(Errors.forCode(partition.errorCode()) + ": " + partition.errorMessage());
+        }
+        return partition.baseOffset();
+    }
+
+    /** Sends a request, and returns the response without its length prefix. */
+    private static ByteBuffer exchange(NodeAddress port, byte[] request) throws IOException {
+        try (Socket socket = send(port, request)) {
             var in = new DataInputStream(socket.getInputStream());
-            byte[] response = new byte[in.readInt() - Integer.BYTES];
-            in.skipNBytes(Integer.BYTES); // The correlation id.
+            byte[] response = new byte[in.readInt()];
             in.readFully(response);
-            var partition = new ProduceResponseData(
-                            new ByteBufferAccessor(ByteBuffer.wrap(response)), KafkaFrames.PRODUCE_VERSION)
-                    .responses()
-                    .iterator()
-                    .next()
-                    .partitionResponses()
-                    .get(0);
-            if (partition.errorCode() != Errors.NONE.code()) {
-                throw new IOException(Errors.forCode(partition.errorCode()).name());
-            }
-            return partition.baseOffset();
+            return ByteBuffer.wrap(response);
         }
     }
 

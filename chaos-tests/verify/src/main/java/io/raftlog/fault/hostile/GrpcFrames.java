@@ -3,11 +3,7 @@ package io.raftlog.fault.hostile;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.grpc.MethodDescriptor;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -23,28 +19,7 @@ public final class GrpcFrames {
     private static final int END_HEADERS = 4;
     private static final int MAX_FRAME_BYTES = 16 << 10;
 
-    private static final MethodDescriptor.Marshaller<byte[]> RAW = new MethodDescriptor.Marshaller<>() {
-        @Override
-        public InputStream stream(byte[] message) {
-            return new ByteArrayInputStream(message);
-        }
-
-        @Override
-        public byte[] parse(InputStream stream) {
-            try {
-                return stream.readAllBytes();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-    };
-
     private GrpcFrames() {}
-
-    /** Returns the method with arbitrary bytes as its messages. */
-    public static MethodDescriptor<byte[], byte[]> untyped(MethodDescriptor<?, ?> method) {
-        return method.toBuilder(RAW, RAW).build();
-    }
 
     /** Returns the bytes that begin a connection. */
     public static byte[] preface() {

@@ -1,20 +1,24 @@
 package io.raftlog.fault.hostile;
 
-import java.util.List;
+import java.nio.ByteBuffer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 import org.apache.kafka.common.utils.Utils;
 
 /** Encodes requests for the Kafka port. */
 public final class KafkaFrames {
-    /** A version that names topics, and whose response header is only the correlation id. */
-    static final short PRODUCE_VERSION = 8;
+    /** A version that names topics instead of their ids. */
+    private static final short PRODUCE_VERSION = 8;
+
+    private static final int CORRELATION_ID = 1;
 
     private KafkaFrames() {}
 
@@ -25,7 +29,7 @@ public final class KafkaFrames {
 
     /** Returns the header and the body of a request. */
     public static byte[] unframed(ApiMessage body, int version, String clientId) {
-        var header = new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, clientId, 1);
+        var header = new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, clientId, CORRELATION_ID);
         return Utils.toArray(RequestUtils.serialize(header.data(), header.headerVersion(), body, (short) version));
     }
 
@@ -34,14 +38,29 @@ public final class KafkaFrames {
         return Bytes.concat(Bytes.int32(request.length), request);
     }
 
+    /**
+     * Parses a response.
+     *
+     * @param request the request, with its length prefix
+     * @param response the response, without its length prefix
+     */
+    static AbstractResponse response(byte[] request, ByteBuffer response) {
+        ByteBuffer header = ByteBuffer.wrap(request).position(Integer.BYTES);
+        return AbstractResponse.parseResponse(
+                response, new RequestHeader(ApiKeys.forId(header.getShort()), header.getShort(), "", CORRELATION_ID));
+    }
+
     /** Returns a Produce request with its length prefix. */
-    public static byte[] produce(String topic, int partition, MemoryRecords batch) {
+    public static byte[] produce(String topic, int partition, MemoryRecords... batches) {
         var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs((int) Victim.TIMEOUT.toMillis());
         request.topicData()
                 .add(new TopicProduceData()
                         .setName(topic)
-                        .setPartitionData(List.of(
-                                new PartitionProduceData().setIndex(partition).setRecords(batch))));
+                        .setPartitionData(Stream.of(batches)
+                                .map(batch -> new PartitionProduceData()
+                                        .setIndex(partition)
+                                        .setRecords(batch))
+                                .toList()));
         return request(request, PRODUCE_VERSION);
     }
 }

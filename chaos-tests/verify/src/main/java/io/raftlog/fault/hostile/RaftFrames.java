@@ -17,9 +17,13 @@ public final class RaftFrames {
     /** The kinds of requests have ids below this one. */
     static final int MAX_KIND = 16;
 
+    /** A node id that no local cluster has. */
+    static final int STRANGER = 99;
+
     private static final byte VOTE = 2;
     private static final byte PROPOSE = 6;
     private static final byte IDENTIFY = 10;
+    private static final byte STREAM = 11;
 
     private RaftFrames() {}
 
@@ -55,6 +59,16 @@ public final class RaftFrames {
 
     static byte[] vote(UUID group, int from, int to, long term) {
         return frame(VOTE, request(group, from, to, term));
+    }
+
+    static byte[] preVote(UUID group, int from, int to, long term) {
+        ByteString preVote = field(4, UnknownFieldSet.Field.newBuilder().addVarint(1));
+        return frame(VOTE, Bytes.concat(request(group, from, to, term), preVote.toByteArray()));
+    }
+
+    /** Returns the frame that opens a stream of a method. */
+    static byte[] stream(String method) {
+        return frame(STREAM, method.getBytes(UTF_8));
     }
 
     /** Encodes the first two fields of Ratis' append and vote requests: the envelope and the term. */

@@ -1,6 +1,7 @@
 package io.raftlog.fault.hostile;
 
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.NodeAddress;
@@ -14,54 +15,46 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
  * A node under attack. The law: every complete request gets an answer or a closed connection, and another client is
  * served during and after each attack.
  *
- * <p>The attacks use a topic of their own, which {@link #close} deletes. Confined to one thread.
+ * <p>The attacks use a topic of their own. Immutable.
  */
-public final class Victim implements AutoCloseable {
+public final class Victim {
     /** How long a caller waits for an answer. It is shorter than the timeouts that end a stalled request. */
     public static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** The usual number of partitions, with which the topic's metadata is much larger than its name. */
     public static final int PARTITIONS = 50;
 
-    private static final String TOPIC = "hostile";
-
-    private final RaftlogClient client;
+    private final LocalCluster cluster;
     private final Target target;
-    private final Bystander bystander;
 
-    private Victim(RaftlogClient client, Target target) {
-        this.client = client;
+    private Victim(LocalCluster cluster, Target target) {
+        this.cluster = cluster;
         this.target = target;
-        this.bystander = new Bystander(target);
     }
 
     /** Creates the topic, and waits until the node serves it. */
-    public static Victim of(LocalCluster cluster, int nodeId, int partitions) {
-        RaftlogClient client = RaftlogClient.connect(cluster.clientConfig());
+    public static Victim of(LocalCluster cluster, int nodeId, String topicName, int partitions) {
+        // With one replica, leadership cannot move away from the node, so the bystander needs no retries.
+        NewTopic topic = NewTopic.of(topicName)
+                .withPartitions(partitions)
+                .withReplicationFactor(1)
+                // Short-lived segments make the bystander's writes open files.
+                .withConfig("segment.ms", "1000")
+                .withConfig("max.message.bytes", String.valueOf(RecordBatch.MAX_BYTES));
+        Target target = target(cluster, nodeId, request(cluster, admin -> admin.createTopic(topic)));
         try {
-            // With one replica, leadership cannot move away from the node, so the bystander needs no retries.
-            NewTopic topic = NewTopic.of(TOPIC)
-                    .withPartitions(partitions)
-                    .withReplicationFactor(1)
-                    // Short-lived segments make the bystander's writes open files.
-                    .withConfig("segment.ms", "1000")
-                    .withConfig("max.message.bytes", String.valueOf(RecordBatch.MAX_BYTES));
-            var victim = new Victim(
-                    client, target(cluster, nodeId, join(client.admin().createTopic(topic))));
-            victim.bystander.awaitLeader();
-            return victim;
+            new Bystander(target).awaitLeader();
         } catch (IOException e) {
-            client.close();
-            throw new UncheckedIOException("node " + nodeId + " does not serve a new topic", e);
-        } catch (RuntimeException e) {
-            client.close();
-            throw e;
+            throw new UncheckedIOException("node " + nodeId + " does not serve a new topic: " + e.getMessage(), e);
         }
+        return new Victim(cluster, target);
     }
 
     private static Target target(LocalCluster cluster, int nodeId, Topic topic) {
@@ -87,32 +80,29 @@ public final class Victim implements AutoCloseable {
     /**
      * Runs an attack, and closes its connections.
      *
+     * @return the responses to the attack's requests on the Kafka port; a closed connection has none
      * @throws UncheckedIOException if the law is broken; the message names the attack
      */
-    public void endure(Attack attack, Random random) {
-        try (Attacker attacker = new Attacker()) {
+    public List<AbstractResponse> endure(Attack attack, Random random) {
+        try (Attacker attacker = new Attacker(target)) {
             attack.launch(target, attacker, random);
-            attacker.flush();
-            bystander.call();
             attacker.awaitAnswers();
-            bystander.call();
+            new Bystander(target).call();
+            return attacker.kafkaResponses();
         } catch (IOException e) {
             throw new UncheckedIOException("node " + target.nodeId() + " under " + attack + ": " + e.getMessage(), e);
         }
     }
 
-    private static <T> T join(CompletableFuture<T> request) {
-        try {
-            return request.join();
-        } catch (CompletionException e) {
-            throw new IllegalStateException("a request for the topic " + TOPIC + " failed: " + e.getCause(), e);
-        }
+    public void deleteTopic() {
+        request(cluster, admin -> admin.deleteTopic(target.topic()));
     }
 
-    @Override
-    public void close() {
-        try (client) {
-            join(client.admin().deleteTopic(TOPIC));
+    private static <T> T request(LocalCluster cluster, Function<Admin, CompletableFuture<T>> request) {
+        try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
+            return request.apply(client.admin()).join();
+        } catch (CompletionException e) {
+            throw new IllegalStateException("a request for the attacks' topic failed: " + e.getCause(), e);
         }
     }
 }

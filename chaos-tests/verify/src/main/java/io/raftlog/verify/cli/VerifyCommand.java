@@ -85,7 +85,7 @@ public final class VerifyCommand extends Subcommand {
                             + " half-close, bit-rot, truncate, wipe; fsync and slow-disk (need strace);"
                             + " disk-full, power and unplug (need root on Linux); clock (needs a C compiler);"
                             + " move (needs four nodes); churn (creates and deletes topics during the whole run);"
-                            + " hostile (attacks all ports of a node); or all (all but hostile), or none."
+                            + " hostile (attacks all ports of a node); or all, or none."
                             + " Default: " + DEFAULT_FAULTS + ".")
     @Nullable
     String faults;
@@ -265,7 +265,7 @@ public final class VerifyCommand extends Subcommand {
         try {
             for (String label : labels.equals(List.of("none")) ? List.<String>of() : labels) {
                 if (label.equals(ALL)) {
-                    kinds.addAll(EnumSet.complementOf(EnumSet.of(FaultKind.HOSTILE)));
+                    kinds.addAll(EnumSet.allOf(FaultKind.class));
                 } else if (!label.equals(CHURN)) {
                     kinds.add(FaultKind.parse(label));
                 }

@@ -1,7 +1,7 @@
 package io.raftlog.client.group;
 
-import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.routing.Failure;
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.Collection;

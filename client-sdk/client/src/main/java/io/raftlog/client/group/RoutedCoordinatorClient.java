@@ -1,9 +1,9 @@
 package io.raftlog.client.group;
 
-import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.routing.ClientWire;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failure;
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.AbortTransactionRequest;

@@ -1,12 +1,12 @@
 package io.raftlog.client.internal;
 
-import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.group.CoordinatorClient;
 import io.raftlog.client.group.MemberIdentity;
 import io.raftlog.client.group.Membership;
 import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.ClientTimer;
 import io.raftlog.client.routing.Failure;
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package io.raftlog.client.internal;
 
-import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.producer.DeliveryCallback;
 import io.raftlog.client.producer.EncodedRecord;
 import io.raftlog.client.producer.ProducerSettings;
@@ -10,6 +9,7 @@ import io.raftlog.client.routing.ClusterMetadata;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.client.routing.Failures;
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.CompressionCodec;

@@ -1,6 +1,5 @@
 package io.raftlog.client.producer;
 
-import java.util.Objects;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.EventLoop;
 import io.raftlog.client.routing.Failure;
@@ -11,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -81,7 +81,11 @@ final class NodeStreams {
             for (ProducerBatch batch : batches) {
                 inFlight.put(++lastCorrelationId, new Sent(sender, batch, batch.attempts));
             }
-            stream.send(first, sender.partition(), Objects.requireNonNull(batches.get(0).identity).transactionalId(), encoded);
+            stream.send(
+                    first,
+                    sender.partition(),
+                    Objects.requireNonNull(batches.get(0).identity).transactionalId(),
+                    encoded);
         }
 
         void finish() {

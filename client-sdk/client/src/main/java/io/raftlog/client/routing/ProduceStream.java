@@ -38,8 +38,10 @@ public final class ProduceStream {
      *     stream
      */
     public void send(long correlationId, PartitionId partition, String transactionalId, List<ByteBuffer> batches) {
-        ProduceRequest.Builder request =
-                ProduceRequest.newBuilder().setCorrelationId(correlationId).setPartition(ClientWire.encode(partition)).setTransactionalId(transactionalId);
+        ProduceRequest.Builder request = ProduceRequest.newBuilder()
+                .setCorrelationId(correlationId)
+                .setPartition(ClientWire.encode(partition))
+                .setTransactionalId(transactionalId);
         batches.forEach(batch -> request.addBatches(UnsafeByteOperations.unsafeWrap(batch)));
         call.sendMessage(request.build());
     }

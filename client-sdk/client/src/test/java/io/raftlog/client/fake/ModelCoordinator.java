@@ -292,7 +292,8 @@ public final class ModelCoordinator implements CoordinatorClient {
             for (PartitionId partition : writtenTo) {
                 require(exists.test(partition), ErrorCode.UNKNOWN_PARTITION, "partition " + partition + " was deleted");
             }
-            ProducerIdentity begun = new ProducerIdentity(PRODUCER, ++producerEpoch, identity.memberId().toString());
+            ProducerIdentity begun = new ProducerIdentity(
+                    PRODUCER, ++producerEpoch, identity.memberId().toString());
             if (!writtenTo.isEmpty()) {
                 open.put(identity.memberId(), begun);
             }

@@ -1,6 +1,5 @@
 package io.raftlog.client.fake;
 
-import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.group.CoordinatorClient;
 import io.raftlog.client.group.MemberHeartbeat;
 import io.raftlog.client.group.MemberHeartbeatResponse;
@@ -8,6 +7,7 @@ import io.raftlog.client.group.MemberIdentity;
 import io.raftlog.client.group.MemberProfile;
 import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.Failure;
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;

@@ -4,10 +4,10 @@ import static io.raftlog.client.fake.Conditions.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.client.fake.MockClock;
 import io.raftlog.client.group.CoordinatorClient.Progress;
 import io.raftlog.client.routing.Failure;
+import io.raftlog.client.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.ArrayList;

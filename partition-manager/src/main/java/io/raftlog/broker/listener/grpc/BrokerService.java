@@ -7,7 +7,6 @@ import static io.raftlog.broker.api.Permission.Operation.IDEMPOTENT_WRITE;
 import static io.raftlog.broker.api.Permission.Operation.READ;
 import static io.raftlog.broker.api.Permission.Operation.WRITE;
 
-import io.raftlog.broker.api.Permission;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -18,6 +17,7 @@ import io.raftlog.broker.api.Endpoint;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchRequest.Target;
 import io.raftlog.broker.api.Handlers;
+import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.api.Permission.Resource;
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.runtime.Protos;
@@ -64,7 +64,10 @@ final class BrokerService {
                 /* requiresReadyNode= */ true,
                 BrokerService::permissions,
                 (caller, request) -> CompletableFuture.completedFuture(handlers.produce()
-                        .append(Protos.partitionId(request.getPartition()), request.getTransactionalId(), buffers(request.getBatchesList()))),
+                        .append(
+                                Protos.partitionId(request.getPartition()),
+                                request.getTransactionalId(),
+                                buffers(request.getBatchesList()))),
                 (batches, result) -> batches.forEach(batch -> batch.whenComplete(
                         (appended, failure) -> result.accept(failure == null ? Api.OK : Api.label(failure)))));
         this.fetch = new GrpcEndpoints.Method<>(

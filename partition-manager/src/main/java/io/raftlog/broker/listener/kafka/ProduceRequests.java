@@ -1,6 +1,5 @@
 package io.raftlog.broker.listener.kafka;
 
-import java.util.Objects;
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
@@ -17,6 +16,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -18,7 +18,7 @@ import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
-import io.raftlog.broker.AnyMethod;
+import io.raftlog.hostile.AnyMethod;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;

@@ -1,4 +1,4 @@
-package io.raftlog.broker;
+package io.raftlog.hostile;
 
 import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
