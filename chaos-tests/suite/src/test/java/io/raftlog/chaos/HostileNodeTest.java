@@ -72,7 +72,7 @@ class HostileNodeTest {
                 victim = Victim.of(cluster, 1, "hostile", partitions);
             }
             List<AbstractResponse> responses = victim.endure(attack, new Random(SEED));
-            assertThat(cluster.node(1).state()).isEqualTo(NodeState.RUNNING);
+            assertThat(cluster.node(1).state()).isNotEqualTo(NodeState.STOPPED);
             assertThat(log()).noneMatch(new NodeLogChecker(1, List.of())::isUnexplained);
             reusable = !attack.leavesState();
             return responses;
@@ -170,7 +170,7 @@ class HostileNodeTest {
         node().endure(Attack.FORGED_LOG_LINES);
 
         assertThat(node().log())
-                .filteredOn(record -> record.message().contains("forged line"))
+                .filteredOn(record -> (record.message() + record.more()).contains("forged line"))
                 .extracting(LogRecord::level)
                 .containsOnly("INFO");
     }

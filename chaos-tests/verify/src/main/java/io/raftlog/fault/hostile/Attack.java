@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.io.ObjectOutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -211,14 +212,21 @@ public enum Attack {
 
     private static void decompressionBombs(Target target, Attacker attacker, Random random) throws IOException {
         byte[] zeros = new byte[RecordBatch.MAX_UNCOMPRESSED_BYTES - 64];
+        List<byte[]> bombs = new ArrayList<>();
         for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
             // The bombs are newer than the bystander's records, so that the searches find them.
             long timestamp = System.currentTimeMillis() + Duration.ofMinutes(10).toMillis();
-            var bomb = MemoryRecords.withRecords(Compression.of(codec).build(), new SimpleRecord(timestamp, zeros));
-            attacker.request(target.kafka(), CONCURRENCY, produce(target, bomb));
+            byte[] bomb = produce(
+                    target,
+                    MemoryRecords.withRecords(Compression.of(codec).build(), new SimpleRecord(timestamp, zeros)));
+            bombs.add(bomb);
+            attacker.request(target.kafka(), 1, bomb);
             attacker.awaitAnswers();
             attacker.request(target.kafka(), 1, listOffsets(target, timestamp, CONCURRENCY));
             attacker.request(target.kafka(), CONCURRENCY, listOffsets(target, timestamp, 1));
+        }
+        for (byte[] bomb : bombs) {
+            attacker.request(target.kafka(), CONCURRENCY / bombs.size(), bomb);
         }
     }
 
