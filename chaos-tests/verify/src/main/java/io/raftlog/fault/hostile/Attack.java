@@ -330,10 +330,10 @@ public enum Attack {
 
     private static void unreadResponses(Target target, Attacker attacker, Random random) throws IOException {
         byte[] metadata = metadata(target.topic(), 1);
-        attacker.stall(target.kafka(), CONCURRENCY, repeated(5_000, i -> metadata));
+        attacker.stall(target.kafka(), 2, repeated(5_000, i -> metadata));
         byte[] calls =
                 repeated(1_000, i -> GrpcFrames.call(2 * i + 1, ClusterGrpc.getGetMetadataMethod(), 0, new byte[0]));
-        attacker.stall(target.grpc(), CONCURRENCY, Bytes.concat(GrpcFrames.preface(), calls));
+        attacker.stall(target.grpc(), 3, Bytes.concat(GrpcFrames.preface(), calls));
         attacker.stall(target.http(), CONCURRENCY, ascii("GET /metrics HTTP/1.1\r\nHost: h\r\n\r\n".repeat(20)));
     }
 
@@ -363,7 +363,7 @@ public enum Attack {
                         GrpcFrames.headers(2 * i + 1, BrokerGrpc.getProduceMethod()),
                         GrpcFrames.frame(GrpcFrames.RST_STREAM, 0, 2 * i + 1, Bytes.int32(8))));
         for (IntFunction<byte[]> flood : floods) {
-            attacker.stall(target.grpc(), 2, Bytes.concat(GrpcFrames.preface(), repeated(10_000, flood)));
+            attacker.stall(target.grpc(), 1, Bytes.concat(GrpcFrames.preface(), repeated(10_000, flood)));
         }
     }
 

@@ -36,6 +36,7 @@ final class Attacker implements Closeable {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
     private static final int CHUNK_BYTES = 256 << 10;
+    private static final int UNREAD_BUFFER_BYTES = 4 << 10;
     /** On the loopback interface, connections come from this many addresses. The first is also that of other clients. */
     private static final int SOURCE_ADDRESSES = 3;
 
@@ -129,6 +130,10 @@ final class Attacker implements Closeable {
             connections.add(connection);
             // A reset leaves no socket in TIME_WAIT, where thousands would use up the ephemeral ports.
             connection.socket.setOption(StandardSocketOptions.SO_LINGER, 0);
+            if (!awaitsAnswer) {
+                // Unread responses must pile up in the node, not in this side's socket.
+                connection.socket.setOption(StandardSocketOptions.SO_RCVBUF, UNREAD_BUFFER_BYTES);
+            }
             if (address.getAddress().isLoopbackAddress()) {
                 bind(connection.socket, i % SOURCE_ADDRESSES);
             }
