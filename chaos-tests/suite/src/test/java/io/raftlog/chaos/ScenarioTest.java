@@ -148,6 +148,9 @@ class ScenarioTest {
     @LongRunning("about two minutes")
     @Test
     void theMetadataLeaderHasHostileCallers() throws Exception {
+        // The attacks need most of a machine with two CPUs.
+        usual = usual.withRate(100);
+
         assertValid(fault(FaultKind.HOSTILE, FaultTarget.METADATA_LEADER, 0));
     }
 
