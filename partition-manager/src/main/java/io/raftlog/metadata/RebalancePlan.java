@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import java.util.function.IntUnaryOperator;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
  */
 final class RebalancePlan {
     private final NavigableSet<Integer> nodes;
+    private final IntUnaryOperator capacity;
     /** The nodes of each partition after the moves planned so far. */
     private final Map<PartitionId, List<Integer>> placed;
 
@@ -31,10 +33,12 @@ final class RebalancePlan {
 
     /**
      * @param nodes the nodes that may get replicas
+     * @param capacity how many replicas a node can hold, by its id
      * @param placed the nodes of each partition after the reassignments in progress; the order breaks ties
      */
-    RebalancePlan(NavigableSet<Integer> nodes, Map<PartitionId, List<Integer>> placed) {
+    RebalancePlan(NavigableSet<Integer> nodes, IntUnaryOperator capacity, Map<PartitionId, List<Integer>> placed) {
         this.nodes = nodes;
+        this.capacity = capacity;
         this.placed = new LinkedHashMap<>(placed);
         this.placed.values().forEach(nodeIds -> count(nodeIds, 1));
     }
@@ -47,7 +51,7 @@ final class RebalancePlan {
         List<Integer> current = placed(partition);
         boolean leads = current.get(0) == leaving;
         return nodes.stream()
-                .filter(nodeId -> nodeId != leaving && !current.contains(nodeId))
+                .filter(nodeId -> nodeId != leaving && !current.contains(nodeId) && hasRoom(nodeId))
                 .min(Comparator.comparingInt(this::replicasOn)
                         .thenComparingInt(nodeId -> leads ? leadershipsOf(nodeId) : 0)
                         .thenComparingInt(nodeId -> nodeId))
@@ -58,7 +62,7 @@ final class RebalancePlan {
     Optional<List<Integer>> withOneMore(PartitionId partition, IntPredicate eligible) {
         List<Integer> current = placed(partition);
         return by(this::replicasOn, false).stream()
-                .filter(nodeId -> eligible.test(nodeId) && !current.contains(nodeId))
+                .filter(nodeId -> eligible.test(nodeId) && !current.contains(nodeId) && hasRoom(nodeId))
                 .findFirst()
                 .map(incoming -> place(
                         partition,
@@ -86,6 +90,9 @@ final class RebalancePlan {
             for (int to : by(this::replicasOn, false)) {
                 if (replicasOn(from) - replicasOn(to) < 2) {
                     break;
+                }
+                if (!hasRoom(to)) {
+                    continue;
                 }
                 boolean preferLed = leadershipsOf(from) > leadershipsOf(to);
                 Optional<PartitionId> chosen = movable.stream()
@@ -150,6 +157,10 @@ final class RebalancePlan {
     private void count(List<Integer> nodeIds, int by) {
         nodeIds.forEach(nodeId -> replicas.merge(nodeId, by, Integer::sum));
         leaderships.merge(nodeIds.get(0), by, Integer::sum);
+    }
+
+    private boolean hasRoom(int nodeId) {
+        return replicasOn(nodeId) < capacity.applyAsInt(nodeId);
     }
 
     private int replicasOn(int nodeId) {

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,10 @@ final class ReplicaMoves {
     RebalancePlan plan() {
         Map<PartitionId, List<Integer>> placed = new LinkedHashMap<>(draft.replicas());
         draft.membership().reassignments().values().forEach(it -> placed.put(it.partition(), it.target()));
-        return new RebalancePlan(draft.activeNodes(), placed);
+        return new RebalancePlan(
+                draft.activeNodes(),
+                nodeId -> Objects.requireNonNull(draft.nodes().get(nodeId)).capacity(),
+                placed);
     }
 
     /**
