@@ -88,6 +88,10 @@ final class TestClient implements AutoCloseable {
     }
 
     FetchedPartition fetch(PartitionId partition, long offset, int maxWaitMs) {
+        return fetch(partition, offset, 0, maxWaitMs);
+    }
+
+    FetchedPartition fetch(PartitionId partition, long offset, int leaderEpoch, int maxWaitMs) {
         return broker().fetch(FetchRequest.newBuilder()
                         .setMaxWaitMs(maxWaitMs)
                         .setMinBytes(1)
@@ -95,6 +99,7 @@ final class TestClient implements AutoCloseable {
                         .addPartitions(FetchPartition.newBuilder()
                                 .setPartition(partition)
                                 .setOffset(offset)
+                                .setLeaderEpoch(leaderEpoch)
                                 .setMaxBytes(1 << 20))
                         .build())
                 .getPartitions(0);

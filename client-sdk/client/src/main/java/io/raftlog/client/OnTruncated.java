@@ -11,6 +11,6 @@ public enum OnTruncated {
     FAIL,
     /** Continue at the log start offset. */
     EARLIEST,
-    /** Continue at the end. */
+    /** Continue at the end. If a recovery has truncated the partition, continue with its first new record. */
     LATEST
 }

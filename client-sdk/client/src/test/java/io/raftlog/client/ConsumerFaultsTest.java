@@ -3,6 +3,7 @@ package io.raftlog.client;
 import static io.raftlog.client.Orders.offsets;
 import static io.raftlog.client.Orders.read;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -86,6 +87,27 @@ class ConsumerFaultsTest {
             consumer.seek(FIRST, 10);
 
             assertThat(read(consumer, 60)).extracting(ConsumerRecord::offset).isEqualTo(offsets(40, 100));
+        }
+    }
+
+    @Test
+    void aPositionInRecordsThatARecoveryHasReplacedIsReportedUntilTheConsumerSeeks() {
+        orders.append(0, 0, 10, 1);
+        try (Consumer<String, String> consumer = orders.consumer().build()) {
+            consumer.assign(List.of(FIRST));
+            read(consumer, 10);
+            synchronized (orders.partition(0)) {
+                orders.partition(0).recoverAt(6);
+                orders.append(0, 100, 110, 1);
+            }
+
+            for (int poll = 0; poll < 2; poll++) {
+                assertThatExceptionOfType(OffsetOutOfRangeException.class)
+                        .isThrownBy(() -> read(consumer, 1))
+                        .returns(6L, OffsetOutOfRangeException::endOffset);
+            }
+            consumer.seek(FIRST, 6);
+            assertThat(read(consumer, 10)).extracting(ConsumerRecord::offset).isEqualTo(offsets(6, 16));
         }
     }
 

@@ -20,6 +20,7 @@ public final class FetchReply<B> implements AutoCloseable {
      *
      * @param failure why the partition cannot be read; then there are no batches
      * @param highWatermark 0 if this node has no replica of the partition
+     * @param leaderEpoch the epoch in which this node leads; 0 if unknown
      * @param aborted the transactions whose records a {@code READ_COMMITTED} consumer must skip; empty for other
      *     consumers
      */
@@ -30,15 +31,17 @@ public final class FetchReply<B> implements AutoCloseable {
             long highWatermark,
             long logStartOffset,
             long lastStableOffset,
+            int leaderEpoch,
             List<AbortedTransaction> aborted) {
         static Fetched<StoredBatches> withoutRecords(
                 PartitionId partition, Optional<RequestException> failure, long highWatermark, long logStartOffset) {
             return new Fetched<>(
-                    partition, StoredBatches.NONE, failure, highWatermark, logStartOffset, highWatermark, List.of());
+                    partition, StoredBatches.NONE, failure, highWatermark, logStartOffset, highWatermark, 0, List.of());
         }
 
         <C> Fetched<C> withBatches(C others) {
-            return new Fetched<>(partition, others, failure, highWatermark, logStartOffset, lastStableOffset, aborted);
+            return new Fetched<>(
+                    partition, others, failure, highWatermark, logStartOffset, lastStableOffset, leaderEpoch, aborted);
         }
     }
 

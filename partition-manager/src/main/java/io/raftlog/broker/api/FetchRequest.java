@@ -19,7 +19,12 @@ public record FetchRequest(Duration maxWait, int minBytes, int maxBytes, List<Ta
         this(maxWait, minBytes, maxBytes, targets, Isolation.READ_UNCOMMITTED);
     }
 
-    public record Target(PartitionId partition, long offset, int maxBytes) {}
+    /** @param leaderEpoch the epoch of the leader whose last reply led to this offset; 0 if unknown */
+    public record Target(PartitionId partition, long offset, int maxBytes, int leaderEpoch) {
+        public Target(PartitionId partition, long offset, int maxBytes) {
+            this(partition, offset, maxBytes, 0);
+        }
+    }
 
     public FetchRequest {
         targets = List.copyOf(targets);

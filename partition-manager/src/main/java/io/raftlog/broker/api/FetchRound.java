@@ -110,6 +110,12 @@ final class FetchRound {
     }
 
     private CompletableFuture<Fetched<StoredBatches>> find(LocalPartition partition, FetchRequest.Target target) {
+        Optional<FetchResult.Refused> truncated = truncation(partition, target);
+        if (truncated.isPresent()) {
+            refused = true;
+            return CompletableFuture.completedFuture(
+                    refused(target, truncated.get().refusal(), truncated.get()));
+        }
         int limit = Math.min(Math.max(0, request.maxBytes() - bytes), target.maxBytes());
         FetchResult result =
                 partition.fetch(target.offset(), Math.min(MAX_PARTITION_BYTES, limit), request.isolation());
@@ -130,6 +136,7 @@ final class FetchRound {
                     fetched.highWatermark(),
                     fetched.logStartOffset(),
                     fetched.lastStableOffset(),
+                    partition.leadingEpoch(),
                     skipped ? List.of() : fetched.aborted()));
         }
         if (result instanceof FetchResult.Refused error) {
@@ -141,6 +148,28 @@ final class FetchRound {
                     : CompletableFuture.completedFuture(refused(target, error.refusal(), error));
         }
         throw new AssertionError(result);
+    }
+
+    /**
+     * Refuses an offset beyond the end of the epoch in which it was valid (KIP-320). Only a recovery from a lost majority
+     * removes committed records, and new records then get their offsets.
+     */
+    private static Optional<FetchResult.Refused> truncation(LocalPartition partition, FetchRequest.Target target) {
+        int epoch = partition.leadingEpoch();
+        if (target.leaderEpoch() <= 0 || target.leaderEpoch() >= epoch) {
+            return Optional.empty();
+        }
+        return partition
+                .endOf(target.leaderEpoch(), epoch)
+                .filter(end -> end.endOffset() < target.offset())
+                .flatMap(end -> partition
+                        .status()
+                        .map(status -> new FetchResult.Refused(
+                                Refusal.of(
+                                        ErrorCode.OFFSET_OUT_OF_RANGE,
+                                        "a recovery has removed the records from offset " + end.endOffset() + " on"),
+                                end.endOffset(),
+                                status.logStartOffset())));
     }
 
     /**

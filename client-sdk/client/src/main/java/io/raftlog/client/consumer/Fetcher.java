@@ -71,16 +71,20 @@ public final class Fetcher implements AutoCloseable {
     /** Fetches this partition from {@code offset} on. Data that was fetched for it earlier is discarded. */
     public void read(TopicPartition partition, CachedTopic topic, long generation, long offset) {
         loop.execute(() -> {
-            forget(partition);
-            partitions.put(
+            var fetch = new PartitionFetch(
                     partition,
-                    new PartitionFetch(
-                            partition,
-                            topic,
-                            generation,
-                            offset,
-                            router.searchLeader(topic.partitionId(partition.partition())),
-                            router.clock().nanoTime()));
+                    topic,
+                    generation,
+                    offset,
+                    router.searchLeader(topic.partitionId(partition.partition())),
+                    router.clock().nanoTime());
+            PartitionFetch old = partitions.get(partition);
+            if (old != null && old.id.equals(fetch.id) && old.nextOffset == offset) {
+                // A fetch that is repeated after an error must not hide a truncation.
+                fetch.leaderEpoch = old.leaderEpoch;
+            }
+            forget(partition);
+            partitions.put(partition, fetch);
             fetchDue();
         });
     }
@@ -203,6 +207,7 @@ public final class Fetcher implements AutoCloseable {
                 request.addPartitions(FetchPartition.newBuilder()
                         .setPartition(ClientWire.encode(part.id))
                         .setOffset(part.nextOffset)
+                        .setLeaderEpoch(part.leaderEpoch)
                         .setMaxBytes((int) room));
             }
             var response = router.fetch(node, request.build(), fetchTimeout());
@@ -274,6 +279,7 @@ public final class Fetcher implements AutoCloseable {
 
         private void records(PartitionFetch partition, FetchedPartition part) {
             partition.search.succeeded(node);
+            partition.leaderEpoch = part.getLeaderEpoch();
             failingNodes.remove(node);
             BatchCheck checked = BatchCheck.of(
                     ByteStrings.arrayBacked(part.getBatches()), partition.nextOffset, partition.gapsAllowed);

@@ -21,6 +21,9 @@ final class PartitionFetch {
     final boolean gapsAllowed;
 
     long nextOffset;
+    /** The epoch of the leader whose response led to {@link #nextOffset}; 0 if unknown. It reveals a truncation. */
+    int leaderEpoch;
+
     long bufferedBytes;
     long notBeforeNanos;
     boolean inFlight;

@@ -4,7 +4,10 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 
-/** A consumer's position is below the partition's log start offset, or beyond its end offset. */
+/**
+ * A consumer's position is below the partition's log start offset, or beyond its end offset. After a recovery from a
+ * lost majority, it may also lie in records that are lost, and whose offsets new records have taken.
+ */
 public final class OffsetOutOfRangeException extends RefusedException {
     private static final long serialVersionUID = 1L;
 
@@ -19,7 +22,7 @@ public final class OffsetOutOfRangeException extends RefusedException {
                 "offset " + position + " of " + topicPartition + " is not in " + firstOffset + ".." + endOffset
                         + (position < firstOffset
                                 ? ": " + (firstOffset - position) + " records were removed before they were read"
-                                : ": the partition ends before it"),
+                                : ": the partition ends before it, or a recovery has truncated it"),
                 "seek to a valid offset, or choose OnTruncated.EARLIEST or LATEST"));
         this.topicPartition = topicPartition;
         this.position = position;
@@ -41,7 +44,7 @@ public final class OffsetOutOfRangeException extends RefusedException {
         return firstOffset;
     }
 
-    /** The offset after the last readable record. */
+    /** The offset after the last readable record. After a truncation, the offset at which the new records begin. */
     public long endOffset() {
         return endOffset;
     }

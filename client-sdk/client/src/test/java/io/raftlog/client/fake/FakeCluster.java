@@ -283,14 +283,19 @@ public final class FakeCluster implements AutoCloseable {
         }
         FakePartition partition = found.orElseThrow();
         partition.recordFetch(requested.getOffset());
-        response.setHighWatermark(partition.endOffset()).setLogStartOffset(partition.logStartOffset());
-        if (requested.getOffset() < partition.logStartOffset() || requested.getOffset() > partition.endOffset()) {
-            return response.setError(
-                            FakePartition.error(ErrorCode.OFFSET_OUT_OF_RANGE, "offset " + requested.getOffset()))
+        synchronized (partition) {
+            long end = partition.endOf(requested.getLeaderEpoch());
+            response.setLogStartOffset(partition.logStartOffset());
+            if (requested.getOffset() < partition.logStartOffset() || requested.getOffset() > end) {
+                return response.setHighWatermark(end)
+                        .setError(FakePartition.error(ErrorCode.OFFSET_OUT_OF_RANGE, "offset " + requested.getOffset()))
+                        .build();
+            }
+            return response.setHighWatermark(partition.endOffset())
+                    .setLeaderEpoch(partition.leaderEpoch())
+                    .setBatches(partition.read(requested.getOffset(), requested.getMaxBytes()))
                     .build();
         }
-        return response.setBatches(partition.read(requested.getOffset(), requested.getMaxBytes()))
-                .build();
     }
 
     ListOffsetsResponse listOffsets(FakeNode node, ListOffsetsRequest request) {

@@ -45,6 +45,10 @@ public final class FakePartition {
     private int leaderId;
     private long lastFetchOffset = -1;
     private int leaderEpoch = 1;
+    /** The first epoch after the latest {@link #recoverAt}, and the offset of that truncation. */
+    private int recoveredEpoch;
+
+    private long recoveredEnd;
     private int maxMessageBytes = 1 << 20;
 
     FakePartition(PartitionId id, int leaderId) {
@@ -103,6 +107,19 @@ public final class FakePartition {
     public synchronized void truncateBefore(long offset) {
         batches.removeIf(batch -> batch.lastOffset() < offset);
         logStartOffset = offset;
+    }
+
+    /** Removes the batches from this offset on and begins a new epoch, as a recovery from a lost majority does. */
+    public synchronized void recoverAt(long end) {
+        batches.removeIf(batch -> batch.baseOffset() >= end);
+        nextOffset = end;
+        recoveredEnd = end;
+        recoveredEpoch = ++leaderEpoch;
+    }
+
+    /** The highest offset at which a consumer may continue after a response of this epoch. */
+    synchronized long endOf(int epoch) {
+        return epoch > 0 && epoch < recoveredEpoch ? recoveredEnd : nextOffset;
     }
 
     /** Replaces the stored bytes of batches, as a broken disk or a broken server might. */

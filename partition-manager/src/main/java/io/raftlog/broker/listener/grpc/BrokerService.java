@@ -181,7 +181,10 @@ final class BrokerService {
                 request.getMaxBytes(),
                 request.getPartitionsList().stream()
                         .map(entry -> new Target(
-                                Protos.partitionId(entry.getPartition()), entry.getOffset(), entry.getMaxBytes()))
+                                Protos.partitionId(entry.getPartition()),
+                                entry.getOffset(),
+                                entry.getMaxBytes(),
+                                entry.getLeaderEpoch()))
                         .toList());
     }
 
@@ -192,6 +195,7 @@ final class BrokerService {
                     .setPartition(Protos.partitionId(fetched.partition()))
                     .setHighWatermark(fetched.highWatermark())
                     .setLogStartOffset(fetched.logStartOffset())
+                    .setLeaderEpoch(fetched.leaderEpoch())
                     // The buffer no longer changes, so it need not be copied.
                     .setBatches(UnsafeByteOperations.unsafeWrap(fetched.batches()));
             fetched.failure().ifPresent(failure -> partition.setError(Protos.error(failure)));
