@@ -17,7 +17,11 @@ import java.util.concurrent.CompletableFuture;
  * @param ended completes when the node must restart, and fails when it is fenced
  */
 record Recovery(
-        RecoveryCoordinator coordinator, LostMajorityCheck check, PeriodicTask orphans, CompletableFuture<?> ended) {
+        RecoveryCoordinator coordinator,
+        LostMajorityCheck check,
+        OrphanedTransactions orphans,
+        PeriodicTask orphansTask,
+        CompletableFuture<?> ended) {
 
     static Recovery start(NodeContext node, Storage storage, Consensus consensus) {
         int nodeId = node.config().nodeId();
@@ -38,17 +42,14 @@ record Recovery(
                         generation));
         node.resources().add(new PeriodicTask("recovery-orders", survivor::run)).wake();
 
-        var transactions = new OrphanedTransactions(node.images(), storage.replicas(), node.clock());
-        PeriodicTask orphans = node.resources().add(new PeriodicTask("orphaned-transactions", () -> {
-            if (generation.current() != 0) {
-                transactions.end();
-            }
-            return OrphanedTransactions.INTERVAL;
-        }));
+        var orphans = new OrphanedTransactions(
+                node.images(), storage.replicas(), () -> generation.current() != 0, node.clock());
+        node.notices().add(orphans::notices);
         return new Recovery(
                 new RecoveryCoordinator(nodeId, consensus.metadata(), survivor, generation, node.clock()),
                 check,
                 orphans,
+                node.resources().add(new PeriodicTask("orphaned-transactions", orphans::run)),
                 CompletableFuture.anyOf(survivor.restart(), generation.fenced()));
     }
 
@@ -58,6 +59,6 @@ record Recovery(
      */
     void registered() {
         check.callAll();
-        orphans.wake();
+        orphansTask.wake();
     }
 }

@@ -116,7 +116,7 @@ record Serving(
                 threads.timer(),
                 threads.requests(),
                 System::nanoTime);
-        TransactionCommands commands = startTransactionTasks(node, storage, consensus, coordinator);
+        TransactionCommands commands = startTransactionTasks(node, storage, consensus, coordinator, recovery);
         var transactionGate =
                 new TransactionGate(node.images(), commands, threads.timer(), threads.requests(), node.clock());
         var shared = new Shared(
@@ -319,15 +319,15 @@ record Serving(
      * writes the markers of the partitions that it leads.
      */
     private static TransactionCommands startTransactionTasks(
-            NodeContext node, Storage storage, Consensus consensus, HostedGroups coordinator) {
+            NodeContext node, Storage storage, Consensus consensus, HostedGroups coordinator, Recovery recovery) {
         // Use cluster time, so that one node's clock jump cannot expire all transactions.
         InstantSource clock = node.clock();
         TransactionCommands commands = new TransactionCommands(
                 consensus.metadata(),
                 () -> node.images().transactions().partitionBytes()
                         > node.config().transactions().maxIdBytes());
-        TransactionMarkers markers =
-                new TransactionMarkers(node.images(), storage.replicas(), coordinator::endTransaction, commands, clock);
+        TransactionMarkers markers = new TransactionMarkers(
+                node.images(), storage.replicas(), recovery.orphans(), coordinator::endTransaction, commands, clock);
         PeriodicTask marking = node.resources().add(new PeriodicTask("transactions", markers::pass));
         node.images().listenToTransactions(() -> {
             if (!node.images().transactions().ending().isEmpty()) {

@@ -262,6 +262,8 @@ final class MetadataSnapshotCodec {
                 .setTimeoutMs(transaction.timeoutMs())
                 .setPhase(PHASES.indexOf(transaction.phase()))
                 .setNumber(transaction.number())
+                .setLastAborted(transaction.lastAborted())
+                .setPreviousNumber(transaction.previousNumber())
                 .addAllPartitions(PartitionIds.toProto(transaction.partitions()))
                 .setOffsets(transaction.offsets())
                 .setStartedAtMs(transaction.startedAtMs())
@@ -282,6 +284,8 @@ final class MetadataSnapshotCodec {
                 transaction.getTimeoutMs(),
                 PHASES.get(transaction.getPhase()),
                 transaction.getNumber(),
+                transaction.getLastAborted(),
+                transaction.getPreviousNumber(),
                 PartitionIds.fromProto(transaction.getPartitionsList()),
                 transaction.getOffsets(),
                 transaction.getStartedAtMs(),

@@ -208,6 +208,8 @@ class GoldenMetadataTest {
                                 60_000,
                                 Transaction.Phase.PREPARE_COMMIT,
                                 5,
+                                4,
+                                2,
                                 Set.of(PARTITION),
                                 true,
                                 1_000,

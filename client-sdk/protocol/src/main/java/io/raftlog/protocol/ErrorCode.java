@@ -39,11 +39,7 @@ public enum ErrorCode {
     INVALID_PLACEMENT(1021, false, DID_NOT_HAPPEN, "The replicas cannot be placed on these nodes."),
     CHANGE_IN_PROGRESS(1022, true, DID_NOT_HAPPEN, "Another change of the same replicas is in progress."),
     NODE_IN_USE(1023, false, DID_NOT_HAPPEN, "The node still holds replicas."),
-    RECOVERY_REFUSED(
-            1030,
-            false,
-            DID_NOT_HAPPEN,
-            "No majority is lost, or the nodes that are declared lost are not the lost ones."),
+    RECOVERY_REFUSED(1030, false, DID_NOT_HAPPEN, "No majority is lost, or the plan is uncertain or has changed."),
 
     NOT_LEADER(
             2001,
@@ -132,6 +128,8 @@ public enum ErrorCode {
             false,
             DID_NOT_HAPPEN,
             "The cluster was recovered without this node, whose data belongs to an abandoned history."),
+    TRANSACTION_OUTCOME_LOST(
+            4042, false, NO_REQUEST, "A recovery has aborted a transaction that may have been committed."),
 
     TIMED_OUT(5001, true, UNKNOWN, "The request timed out; it may have taken effect."),
     NOT_SENT(5002, true, DID_NOT_HAPPEN, "The deadline passed before anything was sent."),

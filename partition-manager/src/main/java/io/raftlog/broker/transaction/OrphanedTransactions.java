@@ -1,69 +1,175 @@
 package io.raftlog.broker.transaction;
 
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.metadata.RecoveryRules;
 import io.raftlog.metadata.transaction.Transaction;
-import io.raftlog.metadata.transaction.Transaction.Phase;
+import io.raftlog.metadata.transaction.Transaction.Outcome;
 import io.raftlog.partition.LatestTransaction;
 import io.raftlog.partition.LocalPartition;
-import io.raftlog.partition.PartitionCheckpoint;
+import io.raftlog.partition.PartitionCheckpoint.Producer;
 import io.raftlog.partition.TransactionEnd;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.Severity;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Ends the transactions that a recovery from a lost majority has left open in a partition, because their marker or their
- * state in the metadata is lost. They would hold back the last stable offset for ever.
+ * Ends the transactions that were open in a partition before a recovery from a lost majority. Their markers or their
+ * state in the metadata may be lost, so they could hold back the last stable offset for ever. A transaction whose
+ * outcome is unknown is aborted and reported.
  *
- * <p>Only transactions from before a recovery are considered. For a later one, this node's copy of the metadata may
- * merely lag behind the partition.
+ * <p>A later transaction is never considered, because this node's copy of the metadata may lag behind the partition.
  *
  * <p>Thread-safe.
- *
- * @param images must include every change that was committed before this node started
  */
-public record OrphanedTransactions(LatestMetadata images, LocalPartitions partitions, InstantSource clock) {
+public final class OrphanedTransactions {
 
-    public static final Duration INTERVAL = Duration.ofSeconds(1);
+    private static final Logger LOG = LoggerFactory.getLogger(OrphanedTransactions.class);
 
-    /** Appends the missing markers in the partitions that this node leads. A failed append is repeated next time. */
-    public void end() {
-        long firstNewProducer = RecoveryRules.firstProducerIdSinceRecovery(images.latest());
-        for (LocalPartition partition : partitions.all()) {
-            int epoch = partition.leadingEpoch();
-            boolean anyOpen = epoch != 0
-                    && partition
-                            .status()
-                            .filter(status -> partition.lastStableOffset() < status.highWatermark())
-                            .isPresent();
-            if (!anyOpen) {
-                continue;
-            }
-            for (PartitionCheckpoint.Producer producer : partition.producers()) {
-                LatestTransaction open = producer.transaction();
-                if (open != null
-                        && open.open()
-                        && (producer.id() < firstNewProducer
-                                || epoch - partition.epochAt(open.firstOffset(), epoch) > RecoveryPlan.TERM_GAP)) {
-                    endIfOrphaned(partition, producer, open.number());
-                }
-            }
-        }
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+    private static final Duration NOTICE_DURATION = Duration.ofHours(24);
+
+    /** Limits the size of the node's status. The log has all transactions. */
+    private static final int MAX_NOTICES = 100;
+
+    private final LatestMetadata images;
+    private final LocalPartitions partitions;
+    private final BooleanSupplier recovered;
+    private final InstantSource clock;
+
+    /** The descriptions of the transactions that were aborted without a known outcome, and when that was. */
+    private final Map<String, Instant> aborted = new ConcurrentHashMap<>();
+
+    private record Orphan(LocalPartition partition, Producer producer, LatestTransaction open) {}
+
+    /** @param recovered whether the cluster was ever recovered */
+    public OrphanedTransactions(
+            LatestMetadata images, LocalPartitions partitions, BooleanSupplier recovered, InstantSource clock) {
+        this.images = images;
+        this.partitions = partitions;
+        this.recovered = recovered;
+        this.clock = clock;
     }
 
-    private void endIfOrphaned(LocalPartition partition, PartitionCheckpoint.Producer producer, long number) {
-        Optional<Transaction> known =
-                images.transactions().ofProducer(producer.id()).filter(transaction -> transaction.number() == number);
-        if (known.filter(it -> it.phase().unfinished() && it.partitions().contains(partition.id()))
-                .isEmpty()) {
-            // The metadata keeps only the outcome of a producer's latest transaction. Any other one is aborted.
-            boolean committed = known.filter(
-                            it -> it.phase() == Phase.PREPARE_COMMIT || it.phase() == Phase.COMPLETE_COMMIT)
-                    .isPresent();
-            partition.end(new TransactionEnd(producer.id(), producer.epoch(), number, committed, clock.millis()));
+    /**
+     * Appends the missing markers in the partitions that this node leads, and returns the delay before the next run,
+     * which repeats a failed append. The metadata must include every change that was committed before this node started.
+     */
+    public Duration run() {
+        Instant now = clock.instant();
+        aborted.values().removeIf(at -> at.plus(NOTICE_DURATION).isBefore(now));
+        for (Orphan orphan : all()) {
+            Outcome outcome = outcomeOf(orphan);
+            if (outcome == Outcome.UNKNOWN && aborted.putIfAbsent(describe(orphan), now) == null) {
+                LOG.warn("{} {}", ErrorCode.TRANSACTION_OUTCOME_LOST.label(), describe(orphan));
+            }
+            if (outcome != Outcome.UNDECIDED) {
+                orphan.partition()
+                        .end(new TransactionEnd(
+                                orphan.producer().id(),
+                                orphan.producer().epoch(),
+                                orphan.open().number(),
+                                outcome == Outcome.COMMITTED,
+                                now.toEpochMilli()));
+            }
         }
+        return INTERVAL;
+    }
+
+    /** Whether the producer has an orphan in the partition. The marker of a later transaction would end it too. */
+    boolean isOpen(LocalPartition partition, long producerId) {
+        return recovered.getAsBoolean()
+                && mayBeOrphan(partition, producerId, partition.lastStableOffset())
+                && in(partition).anyMatch(orphan -> orphan.producer().id() == producerId);
+    }
+
+    /** Includes the transactions that the next run will abort, so a partition is covered as soon as it has a leader. */
+    public List<StatusNotice> notices() {
+        SortedSet<String> messages = new TreeSet<>();
+        all().stream()
+                .filter(orphan -> outcomeOf(orphan) == Outcome.UNKNOWN)
+                .forEach(orphan -> messages.add(describe(orphan)));
+        messages.addAll(aborted.keySet());
+        int more = messages.size() - MAX_NOTICES;
+        return Stream.concat(
+                        messages.stream().limit(MAX_NOTICES),
+                        more > 0
+                                ? Stream.of(more + " more transactions are aborted; see the node's log")
+                                : Stream.empty())
+                .map(message -> new StatusNotice(ErrorCode.TRANSACTION_OUTCOME_LOST, message, "", Severity.RESOLVED))
+                .toList();
+    }
+
+    private List<Orphan> all() {
+        return recovered.getAsBoolean()
+                ? partitions.all().stream().flatMap(this::in).toList()
+                : List.of();
+    }
+
+    private Stream<Orphan> in(LocalPartition partition) {
+        boolean anyOpen = partition.leadingEpoch() != 0
+                && partition
+                        .status()
+                        .filter(status -> partition.lastStableOffset() < status.highWatermark())
+                        .isPresent();
+        return (anyOpen ? partition.producers() : List.<Producer>of())
+                .stream()
+                        .flatMap(producer -> Stream.ofNullable(producer.transaction())
+                                .filter(latest ->
+                                        latest.open() && mayBeOrphan(partition, producer.id(), latest.firstOffset()))
+                                .map(open -> new Orphan(partition, producer, open)));
+    }
+
+    /** Whether the producer is older than a recovery of the metadata, or the offset older than a takeover. */
+    private boolean mayBeOrphan(LocalPartition partition, long producerId, long offset) {
+        int epoch = partition.leadingEpoch();
+        return precedesMetadataRecovery(producerId) || epoch - partition.epochAt(offset, epoch) > RecoveryPlan.TERM_GAP;
+    }
+
+    private boolean precedesMetadataRecovery(long producerId) {
+        return producerId < RecoveryRules.firstProducerIdSinceRecovery(images.latest());
+    }
+
+    private Optional<Transaction> find(Orphan orphan) {
+        return images.transactions()
+                .ofCurrentOrPreviousProducer(orphan.producer().id());
+    }
+
+    private Outcome outcomeOf(Orphan orphan) {
+        long producerId = orphan.producer().id();
+        Outcome outcome = find(orphan)
+                .map(known -> known.outcomeOf(producerId, orphan.open().number()))
+                .orElse(Outcome.UNKNOWN);
+        // A recovery of the metadata aborts all open transactions, although a lost entry may have committed them.
+        return outcome == Outcome.ABORTED && precedesMetadataRecovery(producerId) ? Outcome.UNKNOWN : outcome;
+    }
+
+    private String describe(Orphan orphan) {
+        long first = orphan.open().firstOffset();
+        long last = orphan.producer().newest().stream()
+                .mapToLong(batch -> batch.baseOffset() + batch.count() - 1)
+                .reduce(first, Math::max);
+        return "the recovery aborts a transaction that may have been committed: the records of producer "
+                + orphan.producer().id()
+                + find(orphan)
+                        .map(known -> " (transactional id " + Names.printable(known.id()) + ")")
+                        .orElse("")
+                + " at offsets " + first + " to " + last + " of "
+                + images.latest().nameOf(orphan.partition().id());
     }
 }

@@ -44,6 +44,7 @@ public final class TransactionMarkers {
 
     private final LatestMetadata images;
     private final LocalPartitions partitions;
+    private final OrphanedTransactions orphans;
     private final TransactionalOffsets offsets;
     private final TransactionCommands commands;
     private final InstantSource clock;
@@ -53,9 +54,11 @@ public final class TransactionMarkers {
     public TransactionMarkers(
             LatestMetadata images,
             LocalPartitions partitions,
+            OrphanedTransactions orphans,
             TransactionalOffsets offsets,
             TransactionCommands commands,
             InstantSource clock) {
+        this.orphans = orphans;
         this.offsets = offsets;
         this.images = images;
         this.partitions = partitions;
@@ -72,6 +75,7 @@ public final class TransactionMarkers {
                 partitions
                         .find(id)
                         .filter(partition -> partition.leadingEpoch() != 0)
+                        .filter(partition -> !orphans.isOpen(partition, transaction.producerId()))
                         .ifPresent(partition -> end(partition, transaction));
             }
             if (transaction.offsets()) {

@@ -15,6 +15,8 @@ import java.util.function.Predicate;
  * @param previousEpoch the epoch that the current producer had before its last bump; -1 for none (KIP-360, KIP-890)
  * @param previousProducerId the previous producer id, whose epochs were exhausted; -1 for none
  * @param number the sequence number of the id's latest transaction
+ * @param lastAborted the number of the latest aborted transaction; 0 for none. All later ones that ended were committed
+ * @param previousNumber the number of the last transaction of the previous producer id
  * @param partitions the partitions in the transaction; once it is decided, those that still lack their marker
  * @param offsets whether the transaction includes consumer offsets; once it is decided, whether these still have to be
  *     committed or discarded
@@ -29,6 +31,8 @@ public record Transaction(
         int timeoutMs,
         Phase phase,
         long number,
+        long lastAborted,
+        long previousNumber,
         Set<PartitionId> partitions,
         boolean offsets,
         long startedAtMs,
@@ -53,6 +57,14 @@ public record Transaction(
         }
     }
 
+    /** What is known about one of the id's transactions. */
+    public enum Outcome {
+        UNDECIDED,
+        COMMITTED,
+        ABORTED,
+        UNKNOWN
+    }
+
     static final short NO_EPOCH = -1;
     static final long NO_PRODUCER = -1;
     private static final long NEVER = -1;
@@ -70,6 +82,8 @@ public record Transaction(
                 NO_PRODUCER,
                 timeoutMs,
                 Phase.EMPTY,
+                0,
+                0,
                 0,
                 Set.of(),
                 false,
@@ -92,6 +106,19 @@ public record Transaction(
                 && oldProducerId == (epoch == 0 ? previousProducerId : producerId);
     }
 
+    /**
+     * Returns the outcome of a transaction of the current or the previous producer id. A recovery needs it if the marker
+     * is lost. After a recovery of the metadata, a successor reuses the numbers of lost transactions.
+     */
+    public Outcome outcomeOf(long ofProducerId, long ofNumber) {
+        if (ofNumber < lastAborted || ofNumber > (ofProducerId == producerId ? number : previousNumber)) {
+            return Outcome.UNKNOWN;
+        } else if (ofNumber == lastAborted) {
+            return Outcome.ABORTED;
+        }
+        return ofNumber == number && phase == Phase.ONGOING ? Outcome.UNDECIDED : Outcome.COMMITTED;
+    }
+
     /** Returns the state after InitProducerId has assigned a new producer id or epoch. */
     Transaction reinitialized(long newProducerId, short newEpoch, short before, int newTimeoutMs, long nowMs) {
         return new Transaction(
@@ -103,6 +130,8 @@ public record Transaction(
                 newTimeoutMs,
                 Phase.EMPTY,
                 number,
+                lastAborted,
+                newProducerId == producerId ? previousNumber : number,
                 Set.of(),
                 false,
                 NEVER,
@@ -122,6 +151,8 @@ public record Transaction(
                 timeoutMs,
                 Phase.ONGOING,
                 begins ? number + 1 : number,
+                lastAborted,
+                previousNumber,
                 all,
                 withOffsets || (!begins && offsets),
                 begins ? nowMs : startedAtMs,
@@ -166,6 +197,8 @@ public record Transaction(
                 timeoutMs,
                 phase,
                 number,
+                lastAborted,
+                number,
                 partitions,
                 offsets,
                 startedAtMs,
@@ -182,6 +215,8 @@ public record Transaction(
                         timeoutMs,
                         decision,
                         number,
+                        phase == Phase.ONGOING && decision == Phase.PREPARE_ABORT ? number : lastAborted,
+                        previousNumber,
                         partitions,
                         offsets,
                         phase == Phase.ONGOING ? startedAtMs : nowMs,
@@ -202,6 +237,8 @@ public record Transaction(
                         timeoutMs,
                         phase,
                         number,
+                        lastAborted,
+                        previousNumber,
                         remaining,
                         offsets && !offsetsSettled,
                         startedAtMs,
@@ -222,6 +259,8 @@ public record Transaction(
                 timeoutMs,
                 phase == Phase.PREPARE_COMMIT ? Phase.COMPLETE_COMMIT : Phase.COMPLETE_ABORT,
                 number,
+                lastAborted,
+                previousNumber,
                 partitions,
                 false,
                 startedAtMs,

@@ -102,6 +102,14 @@ public final class Transactions {
         return Optional.ofNullable(ids.get(producerId)).flatMap(this::find);
     }
 
+    /** Like {@link #ofProducer}, but also finds an id by its previous producer id. That takes linear time. */
+    public Optional<Transaction> ofCurrentOrPreviousProducer(long producerId) {
+        return ofProducer(producerId)
+                .or(() -> byId.values().stream()
+                        .filter(transaction -> transaction.previousProducerId() == producerId)
+                        .findAny());
+    }
+
     /**
      * Verifies that the producer has an open transaction that covers its next write. Does not change any state.
      *

@@ -49,7 +49,13 @@ public final class MemoryPartition implements LocalPartition {
     public final AtomicInteger reads = new AtomicInteger();
 
     public final AtomicInteger open = new AtomicInteger();
-    long highWatermark;
+    /** All records have epoch 7. */
+    public int leaderEpoch = EPOCH;
+
+    /** Producers whose transactions are open from offset 0 on. */
+    public final List<PartitionCheckpoint.Producer> inTransaction = new ArrayList<>();
+
+    public long highWatermark;
     long logStart;
 
     MemoryPartition(PartitionId id) {
@@ -215,17 +221,17 @@ public final class MemoryPartition implements LocalPartition {
 
     @Override
     public List<PartitionCheckpoint.Producer> producers() {
-        return List.of();
+        return List.copyOf(inTransaction);
     }
 
     @Override
     public long lastStableOffset() {
-        return highWatermark;
+        return inTransaction.isEmpty() ? highWatermark : 0;
     }
 
     @Override
     public int leadingEpoch() {
-        return leaderId == 1 ? EPOCH : 0;
+        return leaderId == 1 ? leaderEpoch : 0;
     }
 
     @Override

@@ -109,6 +109,7 @@ final class KafkaErrors {
                     RECOVERY_REFUSED,
                     MAJORITY_LOST,
                     NODE_FENCED,
+                    TRANSACTION_OUTCOME_LOST,
                     UNREACHABLE,
                     CLOSED,
                     BUFFER_FULL,
