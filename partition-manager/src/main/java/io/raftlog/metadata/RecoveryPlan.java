@@ -11,19 +11,21 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -40,6 +42,8 @@ public final class RecoveryPlan {
     /** A recovery raises terms by more than this. Lost nodes are assumed to hold fewer elections without survivors. */
     public static final long TERM_GAP = 1_000_000;
 
+    private static final int ID_LENGTH = 8;
+
     private static final Comparator<ReplicaSurvey> UP_TO_DATE =
             Comparator.comparingLong(ReplicaSurvey::getLastTerm).thenComparingLong(ReplicaSurvey::getLastIndex);
 
@@ -49,10 +53,8 @@ public final class RecoveryPlan {
      * @param winner the node whose replica is kept, or that gets an empty one
      * @param endOffset the offset after the last record that is kept; records from there on may be lost
      * @param empty whether no usable replica is left
-     * @param quarantined the nodes whose quarantined replicas are deleted
      */
-    public record Takeover(
-            PartitionId partition, int winner, long endOffset, boolean empty, List<Integer> quarantined) {}
+    public record Takeover(PartitionId partition, int winner, long endOffset, boolean empty) {}
 
     private final MetadataImage image;
 
@@ -61,12 +63,17 @@ public final class RecoveryPlan {
 
     private final SortedSet<Integer> lost;
     private final SortedSet<Integer> heard = new TreeSet<>();
-    private final Map<PartitionId, SortedMap<Integer, ReplicaSurvey>> replicas = new LinkedHashMap<>();
+    private final Map<PartitionId, SortedMap<Integer, ReplicaSurvey>> replicas =
+            new TreeMap<>(Comparator.comparing(PartitionId::asUuid));
     private final int metadataSource;
     private final boolean metadataLost;
     private final long term;
     private final List<Reassignment> steps = new ArrayList<>();
     private final List<Takeover> takeovers = new ArrayList<>();
+    private final List<ReplicaOfNode> abandoned = new ArrayList<>();
+
+    /** The replicas that would affect the plan if they were open: the name of one for each node. */
+    private final NavigableMap<Integer, String> closed = new TreeMap<>();
 
     private RecoveryPlan(Map<Integer, NodeSurvey> surveys, int metadataSource, MetadataImage image) {
         this.image = image;
@@ -84,6 +91,12 @@ public final class RecoveryPlan {
         metadataLost = !hasQuorum(metadata.apply(metadataSource), nodeId -> hasEntries(metadata.apply(nodeId)));
         term = nextTerm();
         image.topics().values().forEach(topic -> topic.replicas().forEach((id, nodes) -> plan(topic, id, nodes)));
+        abandoned.addAll(strays());
+        surveys.forEach((nodeId, survey) -> {
+            if (metadataLost && survey.getMetadata().getClosed()) {
+                closed.put(nodeId, "the metadata");
+            }
+        });
     }
 
     /**
@@ -155,8 +168,7 @@ public final class RecoveryPlan {
     }
 
     private void plan(RegisteredTopic topic, PartitionId id, List<Integer> assigned) {
-        SortedMap<Integer, ReplicaSurvey> usable = new TreeMap<>(held(id));
-        usable.entrySet().removeIf(replica -> !hasEntries(replica.getValue()) || isBeingDeleted(id, replica.getKey()));
+        SortedMap<Integer, ReplicaSurvey> usable = remaining(id, RecoveryPlan::hasEntries);
         // Of equal replicas the first one in the assignment wins, so a repeated recovery keeps its winner.
         Optional<Map.Entry<Integer, ReplicaSurvey>> newest = usable.entrySet().stream()
                 .max(Map.Entry.<Integer, ReplicaSurvey>comparingByValue(UP_TO_DATE)
@@ -206,14 +218,15 @@ public final class RecoveryPlan {
                 id,
                 winner,
                 newest.map(replica -> replica.getValue().getEndOffset()).orElse(0L),
-                newest.isEmpty(),
-                held(id).entrySet().stream()
-                        .filter(replica -> replica.getValue().getQuarantined())
-                        .map(Map.Entry::getKey)
-                        .toList()));
+                newest.isEmpty()));
+        // A damaged replica may hold records that the winner lacks.
+        remaining(id, ReplicaSurvey::getQuarantined)
+                .keySet()
+                .forEach(node -> abandoned.add(Commands.replica(id, node)));
     }
 
     private void addStep(PartitionId id, List<Integer> target, Phase phase) {
+        remaining(id, ReplicaSurvey::getClosed).keySet().forEach(nodeId -> closed.put(nodeId, image.nameOf(id)));
         // A node that is assigned, or is the target of a move, may open its replica after the survey.
         SortedSet<Integer> obsolete = new TreeSet<>(held(id).keySet());
         image.topic(id.topicId())
@@ -228,6 +241,13 @@ public final class RecoveryPlan {
     /** The replicas of a partition on the survivors, usable or not. */
     private SortedMap<Integer, ReplicaSurvey> held(PartitionId id) {
         return replicas.getOrDefault(id, Collections.emptySortedMap());
+    }
+
+    /** The replicas of a partition that match a filter, without those that are being deleted. */
+    private SortedMap<Integer, ReplicaSurvey> remaining(PartitionId id, Predicate<ReplicaSurvey> filter) {
+        SortedMap<Integer, ReplicaSurvey> found = new TreeMap<>(held(id));
+        found.entrySet().removeIf(replica -> !filter.test(replica.getValue()) || isBeingDeleted(id, replica.getKey()));
+        return found;
     }
 
     private boolean isBeingDeleted(PartitionId id, int nodeId) {
@@ -257,23 +277,21 @@ public final class RecoveryPlan {
     /**
      * Returns why the plan must not be applied or shown.
      *
-     * @param declared the nodes that the operator has declared lost
-     * @param apply whether the plan is to be applied, which needs all lost nodes to be declared
+     * @param shownId the {@link #id} of the plan that the operator has seen; may be empty unless {@code apply} is set
      */
-    public Optional<Refusal> refusal(Set<Integer> declared, boolean apply) {
-        SortedSet<Integer> running = new TreeSet<>(declared);
-        running.retainAll(survivors.keySet());
-        if (!running.isEmpty()) {
-            return refused(
-                    "nodes " + running + " are not lost: they run, and have their data directories",
-                    "see which nodes are lost: raftlog cluster recover");
-        }
+    public Optional<Refusal> refusal(String shownId, boolean apply) {
         SortedSet<Integer> reachable = new TreeSet<>(heard);
         reachable.retainAll(lost);
         if (!reachable.isEmpty()) {
             return refused(
-                    "nodes " + reachable + " are not lost: they respond to some nodes, but not to all",
-                    "repair the network between the nodes, or stop these nodes for good");
+                    "nodes " + reachable + " are not lost: they respond to some calls, but not to the survey",
+                    "run the command again; then check the network between the nodes, or stop these nodes for good");
+        }
+        if (!closed.isEmpty()) {
+            return refused(
+                    "the replica of " + closed.firstEntry().getValue() + " on node " + closed.firstKey()
+                            + " is not open, and may be the most up-to-date one",
+                    "run the command again; if the replica stays closed, restart nodes " + closed.keySet());
         }
         if (!metadataLost && takeovers.isEmpty()) {
             return refused(
@@ -289,24 +307,35 @@ public final class RecoveryPlan {
                     "a recovery needs cluster level " + Commands.RECOVERY_LEVEL + ", the cluster is at "
                             + image.level()));
         }
-        // An interrupted recovery may have removed the declared nodes already.
-        Set<Integer> registered = new TreeSet<>(declared);
-        registered.removeAll(image.membership().removed().keySet());
-        if ((apply || !declared.isEmpty()) && !registered.equals(lost)) {
-            return refused(
-                    "the nodes that do not respond with their data directories are " + lost + ", but "
-                            + new TreeSet<>(declared) + " are declared lost",
-                    "start all nodes that still have their data; then see the plan: raftlog cluster recover");
-        }
-        if (apply
-                && metadataLost
+        if (metadataLost
                 && survivors.values().stream().anyMatch(it -> it.getMetadata().getLeader())) {
             return Optional.of(new Refusal(
                     ErrorCode.CHANGE_IN_PROGRESS,
                     "the metadata group still has a leader, which steps down within seconds if its majority is lost",
                     "run the command again"));
         }
+        if ((apply || !shownId.isEmpty()) && !shownId.equals(id())) {
+            return refused(
+                    "the plan is not the one that was shown: nodes or replicas have changed since",
+                    "see the current plan: raftlog cluster recover");
+        }
         return Optional.empty();
+    }
+
+    /** A short hash of all that the plan gives up. It stays the same while the nodes only restart or hold elections. */
+    public String id() {
+        StringBuilder loss = new StringBuilder().append(lost);
+        if (metadataLost) {
+            ReplicaSurvey kept =
+                    Objects.requireNonNull(survivors.get(metadataSource)).getMetadata();
+            loss.append(List.of(kept.getLastTerm(), kept.getLastIndex()));
+        }
+        takeovers.forEach(it -> loss.append(List.of(it.partition().asUuid(), it.endOffset(), it.empty())));
+        abandoned.forEach(it ->
+                loss.append(List.of(PartitionIds.fromProto(it.getPartition()).asUuid(), it.getNodeId())));
+        return UUID.nameUUIDFromBytes(loss.toString().getBytes(StandardCharsets.UTF_8))
+                .toString()
+                .substring(0, ID_LENGTH);
     }
 
     private static Optional<Refusal> refused(String message, String hint) {
@@ -321,28 +350,26 @@ public final class RecoveryPlan {
                 .setMetadataLost(metadataLost)
                 .setNowMs(nowMs);
         steps.forEach(step -> recover.addSteps(MetadataCodec.toProto(step)));
-        unknownReplicas()
-                .filter(replica -> image.topic(partitionOf(replica).topicId()).isPresent())
-                .forEach(recover::addStrays);
-        return Commands.recover(recover.build());
+        return Commands.recover(recover.addAllStrays(strays()).build());
     }
 
-    private Stream<ReplicaOfNode> unknownReplicas() {
+    /** The replicas of partitions that the metadata does not know, because their creation is lost. */
+    private List<ReplicaOfNode> strays() {
         return replicas.entrySet().stream()
                 .filter(partition -> metadataLost
                         && !image.contains(partition.getKey())
                         && !image.deletedTopics().contains(partition.getKey().topicId()))
                 .flatMap(partition -> partition.getValue().keySet().stream()
-                        .map(nodeId -> Commands.replica(partition.getKey(), nodeId)));
+                        .map(nodeId -> Commands.replica(partition.getKey(), nodeId)))
+                .toList();
     }
 
-    private static PartitionId partitionOf(ReplicaOfNode replica) {
-        return PartitionIds.fromProto(replica.getPartition());
-    }
-
-    /** The partitions that survivors hold but the metadata does not know, because their creation is lost. */
-    public List<PartitionId> unknownPartitions() {
-        return unknownReplicas().map(RecoveryPlan::partitionOf).distinct().toList();
+    /**
+     * The replicas that the cluster cannot use, although they may hold records that it lacks: the damaged replicas of
+     * partitions without a quorum, and those of unknown partitions. Their nodes keep the files.
+     */
+    public List<ReplicaOfNode> abandoned() {
+        return List.copyOf(abandoned);
     }
 
     /** The most up-to-date metadata among the survivors. */

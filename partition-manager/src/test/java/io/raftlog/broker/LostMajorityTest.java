@@ -6,8 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import com.google.protobuf.ByteString;
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.storage.Generation;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.InitProducerRequest;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.PartitionId;
@@ -15,6 +19,9 @@ import io.raftlog.protocol.v1.RecoverRequest;
 import io.raftlog.protocol.v1.RecoverResponse;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,28 +49,34 @@ class LostMajorityTest {
             PartitionId id = nodes.createPartition("orders");
             nodes.append(id, "a", "b");
             awaitEnd(nodes, 1, id, 2);
-            assertThat(recover(nodes, 1, false).getError().getMessage()).contains("nothing has lost its majority");
+            assertThat(plan(nodes, 1).getError().getMessage()).contains("nothing has lost its majority");
             nodes.stop(1);
             nodes.append(id, "lost");
             long lostProducerId = newProducerId(nodes);
-            int lostEpoch = epoch(nodes, id);
+            int lostEpoch = nodes.fetch(id, 2).getLeaderEpoch();
             nodes.close();
             nodes.launch(1);
 
-            RecoverResponse plan = recover(nodes, 1, false);
+            RecoverResponse plan = plan(nodes, 1);
             assertThat(plan.getLostNodesList()).containsExactly(2, 3);
             assertThat(plan.getMetadataNodeId()).isEqualTo(1);
             assertThat(plan.getPartitionsList())
                     .extracting(RecoverResponse.Partition::getTopic, RecoverResponse.Partition::getEndOffset)
                     .containsExactly(tuple("orders", 2L));
-            assertThat(recover(nodes, 1, true, 2).getError().getCode()).isEqualTo(ErrorCode.RECOVERY_REFUSED.id());
-            assertThat(recover(nodes, 1, true, 2, 3)).isEqualTo(plan);
+            assertThat(apply(nodes, 1, "another").getError().getCode()).isEqualTo(ErrorCode.RECOVERY_REFUSED.id());
+            assertThat(apply(nodes, 1, plan.getPlanId())).isEqualTo(plan);
             nodes.restartAfterRecovery(1);
             nodes.start(1);
 
             nodes.append(id, "c");
             assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b", "2=c");
             assertThat(epoch(nodes, id)).isGreaterThan(lostEpoch + 1_000);
+            assertThat(nodes.client(1).fetch(id, 2, lostEpoch, 0).hasError()).isFalse();
+            assertThat(nodes.client(1).fetch(id, 3, lostEpoch, 0))
+                    .returns(
+                            ErrorCode.OFFSET_OUT_OF_RANGE.id(),
+                            truncated -> truncated.getError().getCode())
+                    .returns(2L, FetchedPartition::getHighWatermark);
             assertThat(newProducerId(nodes)).isGreaterThan(lostProducerId + 1_000_000);
 
             assertFenced(nodes, 2, 3);
@@ -101,7 +114,7 @@ class LostMajorityTest {
                                 .extracting(Notice::getHint)
                                 .anyMatch(hint -> hint.contains("raftlog cluster recover")));
             }
-            eventually().until(() -> !recover(nodes, 2, true, 2, 3).hasError());
+            recover(nodes, 2, 2, 3);
             nodes.restartAfterRecovery(1);
             nodes.start();
 
@@ -136,8 +149,7 @@ class LostMajorityTest {
             nodes.launch(1);
             nodes.launch(2);
 
-            RecoverResponse plan =
-                    eventually().until(() -> recover(nodes, 1, true, 3, 4, 5), response -> !response.hasError());
+            RecoverResponse plan = recover(nodes, 1, 3, 4, 5);
             assertThat(plan.getMetadataNodeId()).isEqualTo(2);
             assertThat(plan.getPartitionsList())
                     .extracting(
@@ -170,9 +182,7 @@ class LostMajorityTest {
             nodes.stop(5);
             nodes.move("moving", 0, List.of(1, 5, 4));
 
-            assertThat(recover(nodes, 1, true, 3, 4, 5).getError().getMessage()).contains("[3] are not lost");
-            RecoverResponse plan = recover(nodes, 1, true, 4, 5);
-            assertThat(plan.hasError()).as("%s", plan.getError()).isFalse();
+            RecoverResponse plan = recover(nodes, 1, 4, 5);
             assertThat(plan.getMetadataNodeId()).isZero();
             assertThat(plan.getPartitionsList())
                     .extracting(RecoverResponse.Partition::getTopic)
@@ -188,13 +198,14 @@ class LostMajorityTest {
 
     @LongRunning("a variant of the recovery that CI runs")
     @Test
-    void partitionsWithTwoOrThreeQuarantinedReplicasAreRecovered() throws Exception {
+    void partitionsWithTwoOrThreeQuarantinedReplicasAreRecoveredAndTheseFilesAreKept() throws Exception {
         try (var nodes = new TestCluster(folder, 3).start()) {
             PartitionId two = nodes.createPartition("two");
             PartitionId three = nodes.createPartition("three");
             nodes.append(two, "a");
             nodes.append(three, "lost");
             awaitEnd(nodes, 1, two, 1);
+            awaitEnd(nodes, 1, three, 1);
             nodes.close();
             for (int nodeId : List.of(1, 2, 3)) {
                 nodes.files(nodeId).loseVotes(NodeFiles.groupOf(three));
@@ -204,15 +215,98 @@ class LostMajorityTest {
             }
             nodes.start();
 
-            assertThat(recover(nodes, 2, true).getPartitionsList())
-                    .extracting(RecoverResponse.Partition::getEmpty, RecoverResponse.Partition::getQuarantinedList)
-                    .containsExactly(tuple(true, List.of(1, 2, 3)), tuple(false, List.of(2, 3)));
+            RecoverResponse plan = recover(nodes, 2);
+            assertThat(plan.getPartitionsList())
+                    .extracting(RecoverResponse.Partition::getEmpty)
+                    .containsExactly(true, false);
+            assertThat(plan.getAbandonedList())
+                    .extracting(replica -> replica.getPartition() + " on " + replica.getNodeId())
+                    .containsExactly("three/0 on 1", "three/0 on 2", "three/0 on 3", "two/0 on 2", "two/0 on 3");
 
             awaitReplicas(nodes, 3);
             nodes.append(three, "new");
             assertThat(nodes.readAll(two)).containsExactly("0=a");
             assertThat(nodes.readAll(three)).containsExactly("0=new");
+            assertThat(keptRecords(nodes, plan.getAbandoned(0))).containsExactly("0=lost");
         }
+    }
+
+    /** A failed write stops a node at a step. Putting its file {@code generation} back undoes its last step. */
+    @LongRunning("restarts two survivors at each step")
+    @Test
+    void aRecoveryCompletesAlthoughItsNodesStopAtEveryStep() throws Exception {
+        try (var nodes = new TestCluster(folder, 3).start()) {
+            PartitionId id = nodes.createPartition("orders");
+            PartitionId damaged = nodes.createPartition("damaged");
+            nodes.append(id, "a");
+            nodes.append(damaged, "kept aside");
+            awaitEnd(nodes, 1, id, 1);
+            awaitEnd(nodes, 1, damaged, 1);
+            nodes.close();
+            // Node 2 is a survivor that cannot win anything.
+            nodes.files(2).loseVotes(TestCluster.METADATA_GROUP);
+            nodes.files(2).loseVotes(NodeFiles.groupOf(id));
+            nodes.files(2).loseReplica(NodeFiles.groupOf(damaged));
+            nodes.files(1).loseRaftLog(NodeFiles.groupOf(damaged));
+            nodes.launch(1);
+            nodes.launch(2);
+            RecoverResponse plan = eventually().until(() -> plan(nodes, 2), response -> !response.hasError());
+
+            // The coordinator stops after it has prepared node 2, and before the winner has its order.
+            Closeable obstacle = nodes.files(1).blockWrites("generation");
+            assertThat(apply(nodes, 2, plan.getPlanId()).getError().getCode())
+                    .isEqualTo(ErrorCode.METADATA_UNAVAILABLE.id());
+            nodes.close();
+            obstacle.close();
+            nodes.launch(1);
+            nodes.launch(2);
+
+            // The winner stops within its takeover, and the other survivor before it learns that the recovery has
+            // begun.
+            String metadataLog = "raft/" + TestCluster.METADATA_GROUP + "/current/";
+            obstacle = nodes.files(1).blockWrites(metadataLog + "raft-meta.conf");
+            eventually().until(() -> !apply(nodes, 1, plan.getPlanId()).hasError());
+            eventually().until(() -> generation(nodes, 1).unfinished().isPresent());
+            nodes.close();
+            obstacle.close();
+            executeOrderTwice(nodes, 1);
+            generation(nodes, 2).begin();
+            executeOrderTwice(nodes, 2);
+
+            // The winner stops before or while it takes the partitions over.
+            nodes.launch(1);
+            eventually().until(() -> nodes.status(1).getMetadataLeaderId() == 1);
+            nodes.stop(1);
+            nodes.start(2);
+
+            awaitReplicas(nodes, 2);
+            nodes.append(id, "b");
+            assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b");
+            assertThat(keptRecords(nodes, plan.getAbandoned(0))).containsExactly("0=kept aside");
+            assertFenced(nodes, 3);
+        }
+    }
+
+    /** Lets a stopped node execute the order that has begun, as if it crashed once before it had recorded the end. */
+    private static void executeOrderTwice(TestCluster nodes, int nodeId) throws Exception {
+        Path file = nodes.files(nodeId).root().resolve("generation");
+        byte[] begun = Files.readAllBytes(file);
+        for (int run = 0; run < 2; run++) {
+            Files.write(file, begun);
+            Files.deleteIfExists(nodes.files(nodeId).root().resolve("raft/clean-shutdown"));
+            nodes.launch(nodeId).stopped().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            nodes.stop(nodeId);
+        }
+    }
+
+    private static Generation generation(TestCluster nodes, int nodeId) throws NodeStartException {
+        return Generation.open(nodeId, new LocalDisk(), nodes.files(nodeId).root(), () -> true);
+    }
+
+    private static List<String> keptRecords(TestCluster nodes, RecoverResponse.AbandonedReplica replica)
+            throws IOException {
+        Path directory = nodes.files(replica.getNodeId()).root().resolve(replica.getDirectory());
+        return TestClient.read(ByteString.copyFrom(Files.readAllBytes(directory.resolve("0".repeat(20) + ".log"))));
     }
 
     @LongRunning("a variant of the recovery that CI runs")
@@ -234,18 +328,21 @@ class LostMajorityTest {
                 assertThat(KafkaAccess.read(consumer, 2)).hasSize(2);
                 awaitEnd(nodes, 1, id, 2);
                 nodes.stop(1);
-                // Node 1 keeps the partition as it is now, but learns that the transaction is complete.
+                // Node 1 keeps the partition as it is now, but learns that this and another transaction are complete.
                 nodes.files(1).setAside(NodeFiles.groupOf(id));
                 transactional.commitTransaction();
+                transactional.beginTransaction();
+                transactional.send(new ProducerRecord<>("orders", "lost"));
+                transactional.commitTransaction();
                 KafkaAccess.get(idempotent.send(new ProducerRecord<>("orders", "lost")));
-                assertThat(KafkaAccess.read(consumer, 1)).hasSize(1);
+                assertThat(KafkaAccess.read(consumer, 2)).hasSize(2);
                 nodes.startNode(1);
                 nodes.awaitStable();
                 nodes.close();
                 nodes.files(1).putBack(NodeFiles.groupOf(id));
                 nodes.launch(1);
 
-                assertThat(recover(nodes, 1, true, 2, 3).getPartitions(0).getEndOffset())
+                assertThat(recover(nodes, 1, 2, 3).getPartitions(0).getEndOffset())
                         .isEqualTo(2);
                 nodes.restartAfterRecovery(1);
                 nodes.start(1);
@@ -260,11 +357,10 @@ class LostMajorityTest {
                     var consumer = kafka.consumer(1, Map.of("isolation.level", "read_committed"))) {
                 consumer.assign(List.of(partition));
                 consumer.seek(partition, 0);
-                // The successor starts afterwards, because it replaces the outcome that the metadata keeps.
+                successor.initTransactions();
                 assertThat(KafkaAccess.read(consumer, 5))
                         .extracting(ConsumerRecord::value)
                         .containsExactly("a", "marker lost", "b", "c", "d");
-                successor.initTransactions();
                 successor.beginTransaction();
                 successor.send(new ProducerRecord<>("orders", "e"));
                 successor.commitTransaction();
@@ -275,13 +371,27 @@ class LostMajorityTest {
         }
     }
 
-    private static RecoverResponse recover(TestCluster nodes, int coordinator, boolean apply, Integer... lost) {
+    private static RecoverResponse plan(TestCluster nodes, int coordinator) {
+        return nodes.client(coordinator).cluster().recover(RecoverRequest.getDefaultInstance());
+    }
+
+    private static RecoverResponse apply(TestCluster nodes, int coordinator, String planId) {
         return nodes.client(coordinator)
                 .cluster()
                 .recover(RecoverRequest.newBuilder()
-                        .addAllLostNodes(List.of(lost))
-                        .setApply(apply)
+                        .setPlanId(planId)
+                        .setApply(true)
                         .build());
+    }
+
+    /** Waits for a plan in which exactly these nodes are lost, and applies it. */
+    private static RecoverResponse recover(TestCluster nodes, int coordinator, Integer... lost) {
+        RecoverResponse plan = eventually()
+                .until(
+                        () -> plan(nodes, coordinator),
+                        it -> !it.hasError() && it.getLostNodesList().equals(List.of(lost)));
+        assertThat(apply(nodes, coordinator, plan.getPlanId())).isEqualTo(plan);
+        return plan;
     }
 
     /** Starts lost nodes together, so that they are a majority of their groups as they know them. */

@@ -2,6 +2,7 @@ package io.raftlog.broker;
 
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.PartitionId;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -45,6 +46,17 @@ record NodeFiles(Path root) {
     void loseVotes(UUID group) throws IOException {
         Files.delete(raft(group).resolve("current/raft-meta"));
         Files.delete(raft(group).resolve("votes.copy"));
+    }
+
+    void loseRaftLog(UUID group) throws IOException {
+        delete(raft(group));
+    }
+
+    /** Makes each replacement of a file fail, by blocking its temporary name, until the result is closed. */
+    Closeable blockWrites(String file) throws IOException {
+        Path obstacle = root.resolve(file + ".tmp");
+        Files.createDirectories(obstacle.resolve("not-empty"));
+        return () -> delete(obstacle);
     }
 
     /** Deletes all files of a replica. */

@@ -2,14 +2,17 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.format.Format;
 import io.raftlog.metadata.transaction.PartitionIds;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.NodeSurvey;
+import io.raftlog.metadata.v1.ReplicaOfNode;
 import io.raftlog.metadata.v1.ReplicaSurvey;
 import io.raftlog.metadata.v1.TransactionChange;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
@@ -19,6 +22,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -127,6 +131,21 @@ class RecoveryPlanProperties {
                     .addAllVoters(members);
         }
 
+        /** Replaces the survey of a random replica, and returns its partition. */
+        PartitionId changeReplica(ReplicaSurvey.Builder changed) {
+            List<Integer> holders = surveys.keySet().stream()
+                    .filter(nodeId ->
+                            Objects.requireNonNull(surveys.get(nodeId)).getReplicasCount() > 0)
+                    .toList();
+            Assume.that(!holders.isEmpty());
+            int nodeId = holders.get(random.nextInt(holders.size()));
+            NodeSurvey.Builder survey = Objects.requireNonNull(surveys.get(nodeId)).toBuilder();
+            int index = random.nextInt(survey.getReplicasCount());
+            changed.setPartition(survey.getReplicas(index).getPartition());
+            surveys.put(nodeId, survey.setReplicas(index, changed).build());
+            return PartitionIds.fromProto(changed.getPartition());
+        }
+
         Map<Integer, ReplicaSurvey> intactOf(PartitionId id) {
             return intact.getOrDefault(id, Map.of());
         }
@@ -223,22 +242,116 @@ class RecoveryPlanProperties {
     }
 
     @Property(tries = 500)
-    void aPlanAppliesOnlyIfAMajorityIsLostAndExactlyTheSilentNodesAreDeclaredLost(@ForAll long seed) {
+    void aPlanAppliesOnlyIfAMajorityIsLostAndNoSurvivorReachesALostNode(@ForAll long seed) {
         World world = new World(seed);
-        Set<Integer> declared = new TreeSet<>(world.lost);
         int other = 1 + world.random.nextInt(NODES.size());
-        if (world.random.nextBoolean() && !declared.add(other)) {
-            declared.remove(other);
-        }
         boolean heard = world.random.nextInt(4) == 0 && !world.surveys.containsKey(other);
         if (heard) {
             world.surveys.replaceAll(
                     (nodeId, survey) -> survey.toBuilder().addHeard(other).build());
         }
+        RecoveryPlan plan = world.plan();
 
-        Optional<Refusal> refusal = world.plan().refusal(declared, true);
+        assertThat(plan.refusal(plan.id(), true).isEmpty()).isEqualTo(world.anythingLost() && !heard);
+        assertThat(plan.refusal("", true)).isPresent();
+    }
 
-        assertThat(refusal.isEmpty()).isEqualTo(world.anythingLost() && declared.equals(world.lost) && !heard);
+    @Property(tries = 300)
+    void aPlanThatWasShownAppliesOnlyWhileItGivesUpTheSame(@ForAll long seed) {
+        World world = new World(seed);
+        Assume.that(world.anythingLost());
+        RecoveryPlan shown = world.plan();
+
+        world.changeReplica(ReplicaSurvey.newBuilder().setQuarantined(true));
+
+        RecoveryPlan now = world.plan();
+        assertThat(now.refusal(shown.id(), true).isEmpty())
+                .isEqualTo(loss(now).equals(loss(shown)) && now.abandoned().equals(shown.abandoned()));
+    }
+
+    private static List<String> loss(RecoveryPlan plan) {
+        return plan.takeovers().stream()
+                .map(it -> it.partition() + " from " + it.endOffset() + " " + it.empty())
+                .toList();
+    }
+
+    @Property(tries = 300)
+    void aReplicaThatIsNotOpenIsNeverGivenUp(@ForAll long seed) {
+        World world = new World(seed);
+
+        PartitionId id = world.changeReplica(ReplicaSurvey.newBuilder().setClosed(true));
+
+        RecoveryPlan plan = world.plan();
+        if (plan.refusal(plan.id(), true).isEmpty()) {
+            assertThat(plan.command(0).getMembership().getRecover().getStepsList())
+                    .noneMatch(step -> step.getPartition().equals(PartitionIds.toProto(id)));
+        }
+    }
+
+    @Property(tries = 100)
+    void theMetadataIsNotTakenOverWhileOneOfItsReplicasIsNotOpen(@ForAll long seed) {
+        World world = new World(seed);
+        Assume.that(world.plan().survivors().size() == 2);
+
+        world.surveys.computeIfPresent(
+                world.plan().metadataWinner(),
+                (nodeId, survey) -> survey.toBuilder()
+                        .setMetadata(ReplicaSurvey.newBuilder().setClosed(true))
+                        .clearImage()
+                        .build());
+
+        assertThat(world.plan().refusal("", false).map(Refusal::message).orElse(""))
+                .contains("is not open");
+    }
+
+    @Property(tries = 300)
+    void theFilesOfDamagedReplicasAreKeptIfTheirPartitionMayLoseRecords(@ForAll long seed) {
+        World world = new World(seed);
+        List<ReplicaOfNode> damaged = new ArrayList<>();
+        world.surveys.forEach((nodeId, survey) -> survey.getReplicasList().stream()
+                .filter(ReplicaSurvey::getQuarantined)
+                .map(replica -> PartitionIds.fromProto(replica.getPartition()))
+                .filter(id -> !world.hasMajority(id))
+                .forEach(id -> damaged.add(Commands.replica(id, nodeId))));
+
+        assertThat(world.plan().abandoned()).containsExactlyInAnyOrderElementsOf(damaged);
+    }
+
+    @Property(tries = 50)
+    void aReplicaWhoseCreationIsLostIsDeletedAndItsFilesAreKept(@ForAll long seed) {
+        World world = new World(seed);
+        Assume.that(world.metadataLost());
+        var unknown = new PartitionId(MetadataFixture.topicId(1 + world.random.nextInt(6)), 9);
+        int holder = world.plan().survivors().first();
+        world.surveys.computeIfPresent(
+                holder,
+                (nodeId, survey) -> survey.toBuilder()
+                        .addReplicas(ReplicaSurvey.newBuilder().setPartition(PartitionIds.toProto(unknown)))
+                        .build());
+
+        assertThat(world.plan().abandoned()).contains(Commands.replica(unknown, holder));
+        world.recover();
+        assertThat(world.image().membership().hasLeft(unknown, holder)).isTrue();
+        world.finish();
+    }
+
+    @Property(tries = 50)
+    void replicasAreAddedOnlyToNodesWithCapacity(@ForAll long seed) {
+        World world = new World(seed);
+        Assume.that(!world.lost.isEmpty());
+        world.recover();
+        world.finish();
+        int nodeId = world.lost.iterator().next();
+        var address = new NodeAddress("127.0.0.1", 9500 + nodeId);
+
+        world.metadata.accept(Commands.registerNode(
+                new RegisteredNode(nodeId, new UUID(1, nodeId), address, address, 1, ""), Format.NEWEST_LEVEL));
+        world.metadata.accept(Commands.metadataReplicaRemoved(nodeId));
+        world.finish();
+
+        assertThat(world.replicas().values())
+                .filteredOn(nodes -> nodes.contains(nodeId))
+                .hasSizeLessThan(2);
     }
 
     @Property(tries = 200)

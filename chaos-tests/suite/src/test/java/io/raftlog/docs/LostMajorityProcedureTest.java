@@ -20,6 +20,8 @@ class LostMajorityProcedureTest {
     /** Matches a block in a numbered list. Group 1 is its machine, and group 2 its commands. */
     private static final Pattern STEP = Pattern.compile("(?m)^ {7}# on (rl\\d)\n((?: {7}.+\n)+)");
 
+    private static final Pattern PLAN_ID = Pattern.compile("--plan \\w+");
+
     @TempDir
     private Path folder;
 
@@ -45,11 +47,25 @@ class LostMajorityProcedureTest {
             // The survivor is killed, so most of its metadata is only in its Raft log.
             hosts.run("rl1", "kill -9 $(cat /var/raftlog.pid); systemctl restart raftlog");
 
-            assertThat(run(hosts, steps.get(0)))
+            String plan = run(hosts, steps.get(0));
+            assertThat(plan)
+                    .contains("nodes lost: 2,3")
                     .containsPattern("orders/0 +1 ")
-                    .containsPattern("single/\\d .* no replica is left")
-                    .contains("raftlog cluster recover --lost 2,3 --apply");
-            assertThat(run(hosts, steps.get(1))).containsPattern("group billing had .* it continues at 0");
+                    .containsPattern("single/\\d .* no intact replica is left");
+            String planId =
+                    PLAN_ID.matcher(plan).results().findFirst().orElseThrow().group();
+            String apply =
+                    PLAN_ID.matcher(steps.get(1).group(2)).replaceFirst(planId).strip();
+            // The only survivor, which is the coordinator too, is killed as soon as it has accepted the plan.
+            assertThat(hosts.run(steps.get(1).group(1), apply + """
+                             >applied 2>&1 & command=$!
+                            until grep -qs recovering applied || ! kill -0 $command; do sleep 0.05; done
+                            kill -9 $(cat /var/raftlog.pid); systemctl restart raftlog
+                            wait $command || true
+                            cat applied
+                            """))
+                    .containsPattern("group billing had .* it continues at 0")
+                    .contains("recovered: ");
             hosts.run("rl1", "echo again | raftlog produce orders");
 
             hosts.run("rl2", installAndStart);

@@ -6,7 +6,6 @@ import io.raftlog.client.admin.RecoveryReport;
 import io.raftlog.client.error.OutcomeUnknownException;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.client.internal.RoutedClient;
-import java.util.Set;
 
 /**
  * A connection to a cluster. One client is enough for an application: its producers, consumers and admin share one
@@ -37,12 +36,12 @@ public interface RaftlogClient extends AutoCloseable {
      * {@link Admin}, because a client cannot connect to such a cluster. Blocks until a node has responded; the nodes
      * then complete the recovery themselves. <b>A recovery may lose acknowledged records.</b>
      *
-     * @param lostNodes the nodes that will not return with their data; may be empty in a dry run
-     * @throws RefusedException if nothing has lost its majority, or these are not the lost nodes
+     * @param planId the {@link RecoveryReport#planId} of an earlier dry run; may be empty in a dry run
+     * @throws RefusedException if nothing has lost its majority, or the plan has changed since that dry run
      * @throws OutcomeUnknownException if the recovery may have begun; the call can be repeated
      */
-    static RecoveryReport recover(ClientConfig config, Set<Integer> lostNodes, ChangeMode mode) {
-        return RoutedClient.recover(config, lostNodes, mode);
+    static RecoveryReport recover(ClientConfig config, String planId, ChangeMode mode) {
+        return RoutedClient.recover(config, planId, mode);
     }
 
     /** The id of the cluster. */

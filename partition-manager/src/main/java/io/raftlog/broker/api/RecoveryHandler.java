@@ -1,10 +1,13 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RecoveryPlan;
+import io.raftlog.metadata.transaction.PartitionIds;
+import io.raftlog.metadata.v1.ReplicaOfNode;
+import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.v1.RecoverRequest;
 import io.raftlog.protocol.v1.RecoverResponse;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -17,19 +20,18 @@ public record RecoveryHandler(String clusterId, Coordinator coordinator) {
     /** See {@link io.raftlog.broker.cluster.recovery.RecoveryCoordinator#recover}. */
     @FunctionalInterface
     public interface Coordinator {
-        CompletableFuture<RecoveryPlan> recover(Set<Integer> lost, boolean apply);
+        CompletableFuture<RecoveryPlan> recover(String planId, boolean apply);
     }
 
     public CompletableFuture<RecoverResponse> handle(RecoverRequest request) {
-        return coordinator
-                .recover(Set.copyOf(request.getLostNodesList()), request.getApply())
-                .thenApply(this::describe);
+        return coordinator.recover(request.getPlanId(), request.getApply()).thenApply(this::describe);
     }
 
     private RecoverResponse describe(RecoveryPlan plan) {
         MetadataImage image = plan.image();
         RecoverResponse.Builder response = RecoverResponse.newBuilder()
                 .setClusterId(clusterId)
+                .setPlanId(plan.id())
                 .addAllSurvivors(plan.survivors())
                 .addAllLostNodes(plan.lost())
                 .setMetadataNodeId(plan.metadataWinner())
@@ -44,12 +46,16 @@ public record RecoveryHandler(String clusterId, Coordinator coordinator) {
                     .setPartition(takeover.partition().partition())
                     .setNodeId(takeover.winner())
                     .setEndOffset(takeover.endOffset())
-                    .setEmpty(takeover.empty())
-                    .addAllQuarantined(takeover.quarantined());
+                    .setEmpty(takeover.empty());
         }
-        plan.unknownPartitions()
-                .forEach(partition ->
-                        response.addUnknownReplicas(partition.asUuid().toString()));
+        for (ReplicaOfNode replica : plan.abandoned()) {
+            PartitionId id = PartitionIds.fromProto(replica.getPartition());
+            response.addAbandonedBuilder()
+                    .setNodeId(replica.getNodeId())
+                    .setPartition(image.contains(id) ? image.nameOf(id) : "")
+                    .setDirectory(DataDirectory.abandoned(id, RecoveryPlan.termOf(plan.generation()))
+                            .toString());
+        }
         return response.build();
     }
 }

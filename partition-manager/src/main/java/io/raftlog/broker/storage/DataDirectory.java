@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * raft/              the Raft logs
  * metadata/          the latest snapshot of the metadata
  * partitions/UUID/   the log of a partition and its checkpoint; with a suffix: a copy that will replace it
+ * abandoned/         the files of replicas that a recovery from a lost majority could not use; never deleted
  * trash/             partitions of deleted topics, until their files are deleted
  * </pre>
  *
@@ -49,6 +50,7 @@ import org.jspecify.annotations.Nullable;
 public final class DataDirectory implements AutoCloseable {
     private static final String FOUNDED = "founded";
     private static final String JOINED = "joined";
+    private static final String ABANDONED = "abandoned";
 
     private final Path root;
     private final FileChannel lock;
@@ -190,6 +192,39 @@ public final class DataDirectory implements AutoCloseable {
         } catch (IllegalArgumentException notOurs) {
             return Optional.empty();
         }
+    }
+
+    /** Whether a Raft group has a log that is not quarantined. */
+    public boolean hasRaftLog(UUID groupId) {
+        return Files.exists(raft().resolve(groupId.toString()));
+    }
+
+    /** Where the recovery of this term keeps the files of a replica, relative to the data directory. */
+    public static Path abandoned(PartitionId id, long term) {
+        return Path.of(ABANDONED, id.asUuid() + "-" + term);
+    }
+
+    /**
+     * Durably creates hard links to a replica's files in {@link #abandoned}, so that they outlive the replica. The
+     * replica does not change, and the call can be repeated.
+     */
+    public void keep(PartitionId id, long term) throws IOException {
+        Path kept = root.resolve(abandoned(id, term));
+        OwnerOnly.createDirectory(root.resolve(ABANDONED));
+        OwnerOnly.createDirectory(kept);
+        if (Files.exists(partition(id))) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(partition(id), Files::isRegularFile)) {
+                for (Path file : files) {
+                    Path link = kept.resolve(file.getFileName());
+                    if (!Files.exists(link)) {
+                        Files.createLink(link, file);
+                    }
+                }
+            }
+        }
+        sync(kept);
+        sync(root.resolve(ABANDONED));
+        sync(root);
     }
 
     /**

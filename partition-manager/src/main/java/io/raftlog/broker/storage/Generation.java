@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * one, and nodes of different generations exchange no messages. A node that reaches a higher generation follows it if
  * it was prepared for it or has no data, and is fenced otherwise.
  *
- * <p>Thread-safe. The files are written under the lock, which happens only during a recovery.
+ * <p>Thread-safe. The lock only orders the writes of the files. Queries, such as {@link #refusal} for each frame, never
+ * take it.
  */
 public final class Generation {
 
@@ -115,9 +116,8 @@ public final class Generation {
     /** Returns why messages from or to a node of this generation are refused; empty if they are allowed. */
     public Optional<String> refusal(long other) {
         if (other > current()) {
-            // Anybody can claim a generation, so a claim never fences this node: it only makes it call the others.
+            // Anybody can claim a generation, so a claim only makes this node call the others.
             suspicious = true;
-            followIfPrepared(other);
         }
         if (isolated) {
             return Optional.of("node " + nodeId + " is leaving its generation of the cluster");
@@ -135,7 +135,10 @@ public final class Generation {
         return claimed || state.hasPrepared();
     }
 
-    /** Handles the generation that another node has reported, on a connection to that node's known address. */
+    /**
+     * Handles the generation that another node has reported, on a connection to that node's known address. Blocks on the
+     * disk if that generation is higher.
+     */
     public void reached(int otherNodeId, long other) {
         if (other > current()) {
             followOrFence(otherNodeId, other);
@@ -143,13 +146,16 @@ public final class Generation {
     }
 
     private synchronized void followOrFence(int otherNodeId, long other) {
-        followIfPrepared(other);
         if (other <= current() || isolated) {
             return;
         }
-        // Isolate first, so that no data of the old generation can arrive after the check.
-        isolated = true;
         try {
+            if (state.getPrepared().getGeneration() == other) {
+                begin();
+                return;
+            }
+            // Isolate first, so that no data of the old generation can arrive after the check.
+            isolated = true;
             if (!hasData.getAsBoolean()) {
                 write(GenerationFile.newBuilder().setGeneration(other).build());
                 isolated = false;
@@ -159,27 +165,13 @@ public final class Generation {
             fence.write(ByteBuffer.allocate(Long.BYTES).putLong(other).flip());
             fenced.completeExceptionally(fencedError());
         } catch (IOException e) {
-            failed(e);
+            isolated = true;
+            fenced.completeExceptionally(new NodeStartException(
+                    ErrorCode.STORAGE_FAILED,
+                    "cannot record that the cluster was recovered: " + e,
+                    "check the disk of " + file.path(),
+                    e));
         }
-    }
-
-    private synchronized void followIfPrepared(long other) {
-        if (!isolated && state.hasPrepared() && state.getPrepared().getGeneration() == other) {
-            try {
-                begin();
-            } catch (IOException e) {
-                failed(e);
-            }
-        }
-    }
-
-    private void failed(IOException failure) {
-        isolated = true;
-        fenced.completeExceptionally(new NodeStartException(
-                ErrorCode.STORAGE_FAILED,
-                "cannot record that the cluster was recovered: " + failure,
-                "check the disk of " + file.path(),
-                failure));
     }
 
     private NodeStartException fencedError() {

@@ -89,6 +89,7 @@ class GenerationTest {
         Generation restarted = open(true);
 
         assertThat(restarted.refusal(0)).isEmpty();
+        restarted.reached(2, 7);
         assertThat(restarted.refusal(7)).isEmpty();
         assertThat(restarted.refusal(0)).isPresent();
     }

@@ -47,15 +47,16 @@ public final class GroupRecovery {
     public Optional<ReplicaState> state(UUID groupId) {
         try {
             RaftServer.Division division = server.getDivision(RaftGroupId.valueOf(groupId));
-            if (!division.getInfo().isAlive()) {
-                return Optional.empty();
-            }
-            return Optional.of(new ReplicaState(
+            // A replica that is opening or closing has no position, and must not be taken for an empty one. So this
+            // call throws until the log is loaded, and the replica must still be alive afterwards.
+            division.getRaftLog();
+            var state = new ReplicaState(
                     division.getInfo().getCurrentTerm(),
                     division.getInfo().isLeader(),
                     elections.position(groupId).map(ReplicaPosition::last).orElse(EntryPosition.NONE),
                     nodeIds(division.getRaftConf().getCurrentPeers()),
-                    nodeIds(division.getRaftConf().getPreviousPeers())));
+                    nodeIds(division.getRaftConf().getPreviousPeers()));
+            return division.getInfo().isAlive() ? Optional.of(state) : Optional.empty();
         } catch (IOException | IllegalStateException notOpen) {
             return Optional.empty();
         }

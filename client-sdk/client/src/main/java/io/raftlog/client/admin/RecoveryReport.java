@@ -9,26 +9,27 @@ import java.util.OptionalInt;
  *
  * <p>Immutable.
  *
+ * @param planId identifies what is given up; a recovery is applied only with the id of the current plan
  * @param lostNodes the nodes that are removed from the cluster
  * @param metadataNode the node whose metadata is kept; empty if the metadata has not lost its majority
  * @param partitions the partitions that have lost their majority. All others keep all their records
  * @param partitionCount the number of all partitions of the cluster
- * @param unknownReplicas the directory names of the replicas whose partitions the kept metadata does not know
  */
 public record RecoveryReport(
         String clusterId,
+        String planId,
         List<Integer> survivors,
         List<Integer> lostNodes,
         OptionalInt metadataNode,
         List<Partition> partitions,
         int partitionCount,
-        List<String> unknownReplicas) {
+        List<AbandonedReplica> abandoned) {
 
     public RecoveryReport {
         survivors = List.copyOf(survivors);
         lostNodes = List.copyOf(lostNodes);
         partitions = List.copyOf(partitions);
-        unknownReplicas = List.copyOf(unknownReplicas);
+        abandoned = List.copyOf(abandoned);
     }
 
     /**
@@ -37,13 +38,14 @@ public record RecoveryReport(
      * @param nodeId the node that continues it
      * @param endOffset the end of the records that are kept, exclusive. Acknowledged records from there on are lost
      * @param empty whether no usable replica is left, so that the partition starts again at offset 0
-     * @param quarantined the nodes whose quarantined replicas are deleted
      */
-    public record Partition(
-            TopicPartition partition, int nodeId, long endOffset, boolean empty, List<Integer> quarantined) {
+    public record Partition(TopicPartition partition, int nodeId, long endOffset, boolean empty) {}
 
-        public Partition {
-            quarantined = List.copyOf(quarantined);
-        }
-    }
+    /**
+     * A replica that the cluster cannot use, although it may hold records that the cluster lacks.
+     *
+     * @param partition as in {@code orders/0} if the replica is damaged; empty if the kept metadata does not know it
+     * @param directory where the node keeps the files, relative to its data directory
+     */
+    public record AbandonedReplica(int nodeId, String partition, String directory) {}
 }

@@ -77,9 +77,9 @@ public final class RoutedClient implements RaftlogClient {
     }
 
     /** See {@link RaftlogClient#recover}. */
-    public static RecoveryReport recover(ClientConfig config, Set<Integer> lostNodes, ChangeMode mode) {
+    public static RecoveryReport recover(ClientConfig config, String planId, ChangeMode mode) {
         RecoverRequest request = RecoverRequest.newBuilder()
-                .addAllLostNodes(lostNodes)
+                .setPlanId(planId)
                 .setApply(mode == ChangeMode.APPLY)
                 .build();
         try {

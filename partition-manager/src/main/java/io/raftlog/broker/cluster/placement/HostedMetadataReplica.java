@@ -4,7 +4,6 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.UUID;
 
 /**
@@ -21,7 +20,7 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
 
     @Override
     public boolean exists() {
-        return Files.exists(directory.raft().resolve(groupId.toString()));
+        return directory.hasRaftLog(groupId);
     }
 
     @Override

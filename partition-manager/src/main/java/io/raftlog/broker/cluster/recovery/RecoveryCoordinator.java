@@ -21,7 +21,6 @@ import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -42,10 +41,8 @@ public final class RecoveryCoordinator {
     /** Longer than {@link LostMajorityCheck#TIMEOUT}, for which a surveyed node may wait. */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(6);
 
-    /** How often a plan is made again, because the metadata has changed or a survivor was reconnecting. */
+    /** How often the command is proposed. It is refused if the metadata has changed since the survey. */
     private static final int MAX_PROPOSALS = 20;
-
-    private static final long PROPOSAL_BACKOFF_MS = 100;
 
     private final int nodeId;
     private final HostedMetadataGroup metadata;
@@ -68,22 +65,22 @@ public final class RecoveryCoordinator {
     /**
      * Plans a recovery, and begins it if {@code apply} is set. Once it has begun, the nodes complete it themselves.
      *
-     * @param lost the nodes that the operator declares lost
+     * @param planId see {@link RecoveryPlan#refusal}
      */
-    public CompletableFuture<RecoveryPlan> recover(Set<Integer> lost, boolean apply) {
+    public CompletableFuture<RecoveryPlan> recover(String planId, boolean apply) {
         if (!running.compareAndSet(false, true)) {
             return new RequestException(ErrorCode.BUSY, "node " + nodeId + " is planning another recovery", "")
                     .toFuture();
         }
         return CompletableFuture.supplyAsync(
-                        () -> run(lost, apply), task -> DaemonThreads.start("raftlog-recovery", task))
+                        () -> run(planId, apply), task -> DaemonThreads.start("raftlog-recovery", task))
                 .whenComplete((plan, failure) -> running.set(false));
     }
 
-    private RecoveryPlan run(Set<Integer> lost, boolean apply) {
+    private RecoveryPlan run(String planId, boolean apply) {
         Map<Integer, RaftMember> nodes = new TreeMap<>();
         RecoveryPlan plan = plan(surveyAll(nodes));
-        RequestException.throwIfPresent(plan.refusal(lost, apply));
+        RequestException.throwIfPresent(plan.refusal(planId, apply));
         if (!apply) {
             return plan;
         }
@@ -103,16 +100,18 @@ public final class RecoveryCoordinator {
                 .setCoordinator(nodeId)
                 .setMetadataWinner(winner)
                 .addAllSurvivors(addresses(survivors))
+                .addAllAbandoned(plan.abandoned())
                 .build();
         // A survivor that saw the new generation before it had its order would be fenced.
         plan.survivors().stream().filter(id -> id != winner).forEach(id -> send(id, order, ErrorCode.NOT_READY));
         if (winner == 0) {
-            return recoverPartitions(plan, survivors);
+            recoverPartitions(plan, survivors);
+        } else {
+            send(
+                    winner,
+                    order.toBuilder().setCommand(plan.command(clock.millis())).build(),
+                    ErrorCode.METADATA_UNAVAILABLE);
         }
-        send(
-                winner,
-                order.toBuilder().setCommand(plan.command(clock.millis())).build(),
-                ErrorCode.METADATA_UNAVAILABLE);
         return plan;
     }
 
@@ -190,28 +189,26 @@ public final class RecoveryCoordinator {
     }
 
     /**
-     * Recovers partitions through the metadata group, which has a quorum. A successful survey proves that every
-     * survivor has entered the new generation, so no lost node can reach a partition that is taken over.
+     * Recovers partitions through the metadata group, which has a quorum. The command is proposed in the new
+     * generation, so a node can receive it only after it has fenced the lost nodes.
      */
-    private RecoveryPlan recoverPartitions(RecoveryPlan shown, List<RaftMember> survivors) {
+    private void recoverPartitions(RecoveryPlan shown, List<RaftMember> survivors) {
         try {
             generation.begin();
+            RecoveryPlan plan = shown;
             for (int attempt = 0; attempt < MAX_PROPOSALS; attempt++) {
-                Map<Integer, NodeSurvey> surveys = survey(survivors, List.of());
-                RecoveryPlan plan = plan(surveys);
-                if (plan.survivors().equals(shown.survivors())
-                        && plan.lost().equals(shown.lost())
-                        && plan.metadataWinner() == 0
-                        && metadata.propose(plan.command(clock.millis())).join() instanceof MetadataReply.Done) {
-                    return plan;
+                if (metadata.propose(plan.command(clock.millis())).join() instanceof MetadataReply.Done) {
+                    return;
                 }
-                Thread.sleep(PROPOSAL_BACKOFF_MS);
+                plan = plan(resurvey(survivors, List.of()));
+                RequestException.throwIfPresent(plan.refusal(shown.id(), true));
             }
-            throw unavailable(ErrorCode.METADATA_UNAVAILABLE, nodeId, "the cluster keeps changing");
-        } catch (IOException | CompletionException | InterruptedException e) {
+        } catch (IOException | CompletionException | RequestException e) {
+            // The outcome is unknown even after a refusal, which may be the reply to a duplicate of the command.
             throw unavailable(
                     ErrorCode.METADATA_UNAVAILABLE, nodeId, Futures.cause(e).toString());
         }
+        throw unavailable(ErrorCode.METADATA_UNAVAILABLE, nodeId, "the metadata keeps changing");
     }
 
     private static List<NodeAt> addresses(List<RaftMember> nodes) {

@@ -18,6 +18,7 @@ import io.raftlog.metadata.transaction.PartitionIds;
 import io.raftlog.metadata.v1.NodeAt;
 import io.raftlog.metadata.v1.NodeSurvey;
 import io.raftlog.metadata.v1.RecoveryOrder;
+import io.raftlog.metadata.v1.ReplicaOfNode;
 import io.raftlog.metadata.v1.ReplicaSurvey;
 import io.raftlog.metadata.v1.SurveyRequest;
 import io.raftlog.model.PartitionId;
@@ -145,34 +146,37 @@ public final class Survivor implements AutoCloseable {
 
         UUID metadataGroup = metadata.groupId();
         Optional<ReplicaState> own = groups.state(metadataGroup);
+        survey.setMetadata(own.map(Survivor::describe).orElseGet(() -> describeNotOpen(metadataGroup)));
         if (own.isPresent()) {
-            survey.setMetadata(describe(own.get()))
-                    .setImage(MetadataReplay.replay(
-                            new MetadataSnapshotFile(new LocalDisk(), directory.metadata()),
-                            index -> groups.commandsAfter(metadataGroup, index)));
+            survey.setImage(MetadataReplay.replay(
+                    new MetadataSnapshotFile(new LocalDisk(), directory.metadata()),
+                    index -> groups.commandsAfter(metadataGroup, index)));
         }
 
         if (request.getSilentCount() > 0) {
             survey.addAllHeard(heard(request, MetadataReplay.imageOf(survey.build())));
         }
 
-        Set<UUID> quarantined = metadata.host().quarantined().keySet();
         Set<PartitionId> partitions = new HashSet<>(replicas.onDisk());
-        quarantined.stream()
+        metadata.host().quarantined().keySet().stream()
                 .filter(group -> !group.equals(metadataGroup))
                 .forEach(group -> partitions.add(PartitionId.fromUuid(group)));
-        for (PartitionId id : partitions) {
-            ReplicaSurvey.Builder replica = groups.state(id.asUuid())
-                    .map(Survivor::describe)
-                    .orElseGet(ReplicaSurvey::newBuilder)
-                    .setPartition(PartitionIds.toProto(id))
-                    .setQuarantined(quarantined.contains(id.asUuid()));
-            replicas.find(id)
-                    .flatMap(LocalPartition::status)
-                    .ifPresent(status -> replica.setEndOffset(status.logEndOffset()));
-            survey.addReplicas(replica);
-        }
+        partitions.forEach(id -> survey.addReplicas(describe(id).setPartition(PartitionIds.toProto(id))));
         return survey.build();
+    }
+
+    private ReplicaSurvey.Builder describe(PartitionId id) {
+        return groups.state(id.asUuid())
+                .flatMap(state -> replicas.find(id)
+                        .flatMap(LocalPartition::status)
+                        .map(status -> describe(state).setEndOffset(status.logEndOffset())))
+                .orElseGet(() -> describeNotOpen(id.asUuid()));
+    }
+
+    /** A quarantine moves the Raft log away, so a replica that still has one may be intact. */
+    private ReplicaSurvey.Builder describeNotOpen(UUID groupId) {
+        boolean mayBeIntact = directory.hasRaftLog(groupId);
+        return ReplicaSurvey.newBuilder().setClosed(mayBeIntact).setQuarantined(!mayBeIntact);
     }
 
     /** Returns the silent nodes that respond to this node. */
@@ -243,6 +247,11 @@ public final class Survivor implements AutoCloseable {
             // Nothing may enter the Raft log that the state machine cannot apply.
             if (!MetadataCodec.decodeCommand(command(order)).getMembership().hasRecover()) {
                 throw new IOException("the order has no command for the recovery");
+            }
+        }
+        for (ReplicaOfNode replica : order.getAbandonedList()) {
+            if (replica.getNodeId() == self.nodeId()) {
+                directory.keep(PartitionIds.fromProto(replica.getPartition()), term);
             }
         }
         generation.prepare(order);

@@ -176,6 +176,7 @@ public final class Descriptions {
     public static RecoveryReport recovery(RecoverResponse response) {
         return new RecoveryReport(
                 response.getClusterId(),
+                response.getPlanId(),
                 response.getSurvivorsList(),
                 response.getLostNodesList(),
                 nodeId(response.getMetadataNodeId()),
@@ -184,10 +185,12 @@ public final class Descriptions {
                                 new TopicPartition(partition.getTopic(), partition.getPartition()),
                                 partition.getNodeId(),
                                 partition.getEndOffset(),
-                                partition.getEmpty(),
-                                partition.getQuarantinedList()))
+                                partition.getEmpty()))
                         .toList(),
                 response.getPartitionCount(),
-                response.getUnknownReplicasList());
+                response.getAbandonedList().stream()
+                        .map(replica -> new RecoveryReport.AbandonedReplica(
+                                replica.getNodeId(), replica.getPartition(), replica.getDirectory()))
+                        .toList());
     }
 }

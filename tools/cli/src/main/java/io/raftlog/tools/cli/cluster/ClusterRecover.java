@@ -5,9 +5,9 @@ import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.OffsetReset;
-import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.RecoveryReport;
 import io.raftlog.client.admin.ReplicaMove;
+import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -42,11 +43,11 @@ final class ClusterRecover extends ChangingSubcommand {
     private static final long POLL_INTERVAL_MS = 200;
 
     @Option(
-            names = "--lost",
-            paramLabel = "NODE",
-            split = ",",
-            description = "The nodes that are lost for good, as the plan lists them.")
-    Set<Integer> lost = Set.of();
+            names = "--plan",
+            paramLabel = "ID",
+            description =
+                    "The id of the plan that was shown. --apply needs it, and is refused if the plan has changed.")
+    String planId = "";
 
     @Option(names = "--apply", description = "Recover now. This cannot be undone.")
     boolean apply;
@@ -66,24 +67,25 @@ final class ClusterRecover extends ChangingSubcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        RecoveryReport plan = RaftlogClient.recover(clientConfig(), lost, ChangeMode.DRY_RUN);
+        if (apply && planId.isEmpty()) {
+            throw CommandFailure.usage(
+                    "--apply needs the id of a plan",
+                    "see the plan, which ends with the command:  raftlog cluster recover");
+        }
+        RecoveryReport plan = RaftlogClient.recover(clientConfig(), planId, ChangeMode.DRY_RUN);
         clusterId = plan.clusterId();
         if (!apply) {
-            String nodes = plan.lostNodes().isEmpty() ? "" : " --lost " + MovingSubcommand.nodes(plan.lostNodes());
-            output().print(
-                            plan,
-                            it -> lines(
-                                    "plan (nothing changed yet)",
-                                    it,
-                                    "apply:  raftlog cluster recover" + nodes + " --apply"));
+            String next = "apply:  raftlog cluster recover --plan " + plan.planId() + " --apply";
+            output().print(plan, it -> lines("plan (nothing changed yet)", it, next));
             return ExitCode.OK;
         }
         confirm(
                 Units.plural(plan.partitions().size(), "partition")
                         + (plan.metadataNode().isPresent() ? " and the metadata" : "")
-                        + " may lose acknowledged writes.",
+                        + " may lose acknowledged writes. Nodes lost for good: " + lostNodes(plan) + ".",
                 clusterId);
-        RecoveryReport applied = RaftlogClient.recover(clientConfig().withClusterId(clusterId), lost, ChangeMode.APPLY);
+        RecoveryReport applied =
+                RaftlogClient.recover(clientConfig().withClusterId(clusterId), planId, ChangeMode.APPLY);
         // Print the report before waiting, because it cannot be computed again.
         output().print(
                         applied,
@@ -92,16 +94,21 @@ final class ClusterRecover extends ChangingSubcommand {
                                 it,
                                 "partitions get their replicas back as soon as there are enough nodes"));
         long deadline = System.nanoTime() + waitTimeout.toNanos();
-        until(deadline, () -> isDone(applied, await(admin().placement().describe())));
+        until(deadline, () -> isDone(applied));
         until(deadline, () -> rewindGroups(applied));
+        until(deadline, () -> reportTransactions(applied));
         say("recovered: the cluster accepts records. Next:  raftlog cluster health");
         return ExitCode.OK;
+    }
+
+    private static String lostNodes(RecoveryReport plan) {
+        return plan.lostNodes().isEmpty() ? "none" : MovingSubcommand.nodes(plan.lostNodes());
     }
 
     private static List<String> lines(String heading, RecoveryReport plan, String next) {
         List<String> lines = new ArrayList<>();
         lines.add(heading + "   nodes left: " + MovingSubcommand.nodes(plan.survivors()) + "   nodes lost: "
-                + (plan.lostNodes().isEmpty() ? "none" : MovingSubcommand.nodes(plan.lostNodes())));
+                + lostNodes(plan));
         if (plan.metadataNode().isPresent()) {
             lines.add("metadata: kept as node " + plan.metadataNode().getAsInt()
                     + " has it; later changes of topics and committed offsets may be lost");
@@ -113,21 +120,22 @@ final class ClusterRecover extends ChangingSubcommand {
         Table table = new Table("PARTITION", "ON NODE", "END OFFSET", "MAY BE LOST");
         for (RecoveryReport.Partition partition : plan.partitions()) {
             String loss = partition.empty()
-                    ? "ALL records: no replica is left"
+                    ? "ALL records: no intact replica is left"
                     : "records from offset " + partition.endOffset() + " on";
-            String deleted = partition.quarantined().isEmpty()
-                    ? ""
-                    : "; quarantined files are deleted on nodes " + MovingSubcommand.nodes(partition.quarantined());
-            table.row(partition.partition(), partition.nodeId(), partition.endOffset(), loss + deleted);
+            table.row(partition.partition(), partition.nodeId(), partition.endOffset(), loss);
         }
         if (!plan.partitions().isEmpty()) {
             lines.addAll(table.lines());
         }
         lines.add("partitions that have their majority and lose nothing: "
                 + (plan.partitionCount() - plan.partitions().size()));
-        plan.unknownReplicas()
-                .forEach(
-                        directory -> lines.add("lost, because the metadata does not know it: partitions/" + directory));
+        for (RecoveryReport.AbandonedReplica replica : plan.abandoned()) {
+            String what = replica.partition().isEmpty()
+                    ? "a partition whose creation is lost"
+                    : "the damaged replica of " + replica.partition();
+            lines.add("not used: " + what + "; node " + replica.nodeId() + " keeps its files in data.dir/"
+                    + replica.directory());
+        }
         lines.add(next);
         return lines;
     }
@@ -152,16 +160,32 @@ final class ClusterRecover extends ChangingSubcommand {
                 "then compare committed offsets with the end offsets above:  raftlog group lag");
     }
 
-    private boolean isDone(RecoveryReport plan, PlacementDescription placement) throws Exception {
-        // A node that has not restarted yet still describes the cluster as it was, so the leaders are checked too.
-        if (placement.moves().stream().anyMatch(move -> move.phase() == ReplicaMove.Phase.RECOVERING)) {
+    private boolean isDone(RecoveryReport plan) throws Exception {
+        if (await(admin().placement().describe()).moves().stream()
+                .anyMatch(move -> move.phase() == ReplicaMove.Phase.RECOVERING)) {
             return false;
         }
+        // A node that has not restarted yet still describes the cluster as it was, so the leaders are checked too.
         var cluster = await(admin().describeCluster());
-        Set<TopicPartition> writable = HealthView.writable(cluster);
         return cluster.metadataLeader().isPresent()
                 && HealthView.ready(cluster).containsAll(plan.survivors())
-                && plan.partitions().stream().allMatch(partition -> writable.contains(partition.partition()));
+                && HealthView.of(cluster, await(admin().listTopics()))
+                        .leaderless()
+                        .isEmpty();
+    }
+
+    /** Prints the transactions that are aborted without a known outcome. Their partitions' leaders report them. */
+    private boolean reportTransactions(RecoveryReport plan) throws Exception {
+        var cluster = await(admin().describeCluster());
+        if (!HealthView.ready(cluster).containsAll(plan.survivors())) {
+            return false;
+        }
+        cluster.nodes().stream()
+                .flatMap(node -> node.status().stream())
+                .flatMap(status -> status.notices().stream())
+                .filter(notice -> notice.code() == ErrorCode.TRANSACTION_OUTCOME_LOST)
+                .forEach(notice -> say(notice.message()));
+        return true;
     }
 
     /**
@@ -176,20 +200,37 @@ final class ClusterRecover extends ChangingSubcommand {
                     await(admin().groupLag(group.groupId())).partitions()) {
                 long end = ends.getOrDefault(lag.partition(), Long.MAX_VALUE);
                 if (lag.committed().orElse(0) > end) {
-                    rewind(group, lag.partition(), lag.committed().getAsLong(), end);
+                    long committed = lag.committed().getAsLong();
+                    Optional<ReplicaStatus> leader = await(
+                                    admin().describeTopic(lag.partition().topic()))
+                            .partitions()
+                            .get(lag.partition().partition())
+                            .leaderStatus();
+                    if (leader.isEmpty()) {
+                        return false;
+                    }
+                    // Once the partition has reached the offset again, the commit may be a valid one for new records.
+                    rewind(
+                            group,
+                            lag.partition(),
+                            committed,
+                            end,
+                            committed > leader.get().highWatermark());
                 }
             }
         }
         return true;
     }
 
-    private void rewind(GroupListing group, TopicPartition partition, long committed, long end) throws Exception {
+    /** @param obsolete whether the offset was certainly committed for the lost records */
+    private void rewind(GroupListing group, TopicPartition partition, long committed, long end, boolean obsolete)
+            throws Exception {
         String what =
                 "group " + Names.escaped(group.groupId()) + " had committed offset " + committed + " of " + partition;
-        if (group.members() > 0) {
-            say(what + ", and may skip new records. Stop its members, then:  raftlog group reset-offsets "
-                    + Names.shellWord(group.groupId()) + " --topic " + partition.topic() + ":"
-                    + partition.partition() + " --to " + end + " --apply");
+        if (group.members() > 0 || !obsolete) {
+            say(what + ". If it did so before the recovery, it skips new records; stop its members, then:"
+                    + "  raftlog group reset-offsets " + Names.shellWord(group.groupId()) + " --topic "
+                    + partition.topic() + ":" + partition.partition() + " --to " + end + " --apply");
             return;
         }
         await(admin().resetOffsets(

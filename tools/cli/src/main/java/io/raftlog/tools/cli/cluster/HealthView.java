@@ -155,7 +155,7 @@ public record HealthView(
                 .toList();
     }
 
-    static Set<TopicPartition> writable(ClusterDescription cluster) {
+    private static Set<TopicPartition> writable(ClusterDescription cluster) {
         return cluster.nodes().stream()
                 .flatMap(node -> node.status().stream())
                 .flatMap(status -> status.replicas().stream())
