@@ -120,7 +120,7 @@ final class CoordinatorEpoch implements AutoCloseable {
                 producer.transactionalId(),
                 producer.id(),
                 producer.epoch(),
-                shard -> operation.apply(shard.operations()),
+                shard -> shard.write(operation),
                 ApiKeys.TXN_OFFSET_COMMIT.latestVersion());
     }
 

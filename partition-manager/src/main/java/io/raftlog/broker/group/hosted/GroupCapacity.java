@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
@@ -23,7 +24,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +56,9 @@ final class GroupCapacity {
     /** A larger protocol can never be stored, and the Kafka library parses it without a limit. */
     private static final int MAX_PROTOCOL_BYTES = 1 << 20;
 
+    /** The coordinator's runtime refuses an atomic write above this size. */
+    private static final int MAX_WRITE_BYTES = GroupLogPartition.CONFIG.maxMessageSize();
+
     /** An assignment of more tasks could not be stored. */
     private static final int MAX_STREAMS_TASKS = 100_000;
 
@@ -67,16 +70,16 @@ final class GroupCapacity {
     private final GroupIndex index;
     private final GroupSettings settings;
     private final GroupLimits limits;
-    private final CoordinatorTimer<CoordinatorRecord> timer;
+    private final GroupTimer timer;
     private final Time time;
     private final Supplier<Set<String>> inTransactions;
 
     private long nextSearchMs = Long.MIN_VALUE;
 
-    /** The heap of classic members at the last count. */
+    /** The heap of classic groups and their members at the last count. */
     private long countedBytes;
 
-    /** The heap that classic members may have added since the last count. */
+    /** The heap that new groups and classic members may have added since the last count. */
     private long uncountedBytes;
 
     private long nextCountMs = Long.MIN_VALUE;
@@ -90,7 +93,7 @@ final class GroupCapacity {
             GroupCoordinatorShard library,
             GroupIndex index,
             GroupSettings settings,
-            CoordinatorTimer<CoordinatorRecord> timer,
+            GroupTimer timer,
             Time time,
             Supplier<Set<String>> inTransactions) {
         this.library = library;
@@ -119,6 +122,7 @@ final class GroupCapacity {
             }
             scheduleEviction();
         }
+        uncountedBytes += LibraryGroups.bytesOfGroup(groupId);
     }
 
     /** A search visits every group, so after a search without a result, refused requests do not repeat it at once. */
@@ -176,10 +180,31 @@ final class GroupCapacity {
      * library has applied in place cannot be refused, so its request is checked instead.
      */
     void requireRoomFor(CoordinatorResult<?, CoordinatorRecord> result) {
-        if (result.replayRecords() && !result.records().isEmpty() && isScarce()) {
+        if (!result.replayRecords() || result.records().isEmpty()) {
+            return;
+        }
+        if (result.isAtomic()) {
+            requireWritable(result.records());
+        }
+        if (isScarce()) {
             long growth = index.costs().growth(result.records());
             if (growth > 0) {
                 requireBytes(growth, hardLimit());
+            }
+        }
+    }
+
+    /**
+     * Refuses records whose keys alone exceed the limit of a write. The runtime would first serialize them all, and
+     * each key repeats the group id, so a small request could take gigabytes.
+     */
+    private static void requireWritable(List<CoordinatorRecord> records) {
+        long bytes = 0;
+        for (CoordinatorRecord record : records) {
+            bytes += RecordCosts.keyBytes(record);
+            if (bytes > MAX_WRITE_BYTES) {
+                throw new RecordTooLargeException(
+                        "the change has more than " + MAX_WRITE_BYTES + " bytes; change fewer partitions at a time");
             }
         }
     }
@@ -210,13 +235,13 @@ final class GroupCapacity {
     private void countClassicMembers() {
         if (time.hiResClockMs() >= nextCountMs || uncountedBytes > limits.bytes() / HEADROOM_DIVISOR) {
             nextCountMs = time.hiResClockMs() + RECOUNT_INTERVAL_MS;
-            countedBytes = libraryGroups.bytesOfClassicMembers();
+            countedBytes = libraryGroups.bytesOfClassicGroups(index::exists);
             uncountedBytes = 0;
         }
     }
 
     private long usedBytes() {
-        return index.costs().bytes() + countedBytes + uncountedBytes;
+        return index.costs().bytes() + timer.bytes() + countedBytes + uncountedBytes;
     }
 
     private long hardLimit() {

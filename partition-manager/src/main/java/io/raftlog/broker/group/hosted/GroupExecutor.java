@@ -1,17 +1,23 @@
 package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorExecutor;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 
 /**
  * Adds rebalance notes to the results of the Kafka library's background tasks, such as matching topics against a
- * pattern.
+ * pattern, and admits these results like those of requests.
  *
  * <p>Confined to the coordinator's thread.
+ *
+ * @param admission returns the result to write, or throws if there is no room for it
  */
 record GroupExecutor(
-        CoordinatorExecutor<CoordinatorRecord> executor, RebalanceHistory history, DeletedGroupNotes deletedNotes)
+        CoordinatorExecutor<CoordinatorRecord> executor,
+        RebalanceHistory history,
+        UnaryOperator<CoordinatorResult<Void, CoordinatorRecord>> admission)
         implements CoordinatorExecutor<CoordinatorRecord> {
     @Override
     public <R> boolean schedule(String key, TaskRunnable<R> task, TaskOperation<CoordinatorRecord, R> operation) {
@@ -19,7 +25,7 @@ record GroupExecutor(
                 key,
                 task,
                 (result, failure) ->
-                        deletedNotes.clear(history.note(operation.onComplete(result, failure), Trigger.TOPICS)));
+                        admission.apply(history.note(operation.onComplete(result, failure), Trigger.TOPICS)));
     }
 
     @Override

@@ -43,7 +43,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     private final GroupCoordinatorShard library;
     private final GroupIndex index;
     private final DeletedGroupNotes deletedNotes;
-    private final CoordinatorTimer<CoordinatorRecord> timer;
+    private final GroupTimer timer;
     private final OrphanedGroupRecords orphans;
     private final GroupOperations operations;
     private final SdkSessions sessions;
@@ -65,7 +65,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         timer = new GroupTimer(Objects.requireNonNull(builder.timer), history, deletedNotes, sessions);
         library = (GroupCoordinatorShard) builder.library
                 .withTimer(timer)
-                .withExecutor(new GroupExecutor(Objects.requireNonNull(builder.executor), history, deletedNotes))
+                .withExecutor(new GroupExecutor(Objects.requireNonNull(builder.executor), history, this::admit))
                 .build();
         orphans = new OrphanedGroupRecords(index, () -> topics);
         capacity = new GroupCapacity(library, index, builder.settings, timer, time, this::groupsInTransactions);
@@ -77,10 +77,15 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         return operations;
     }
 
-    /** Runs an operation, and deletes the notes of the groups that it deletes. */
+    /** Runs an operation, and {@linkplain #admit admits} its result. */
     <T> CoordinatorResult<T, CoordinatorRecord> write(
             Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
-        var result = deletedNotes.clear(operation.apply(operations));
+        return admit(operation.apply(operations));
+    }
+
+    /** Deletes the notes of the groups that a result deletes, and throws if there is no room for its records. */
+    private <T> CoordinatorResult<T, CoordinatorRecord> admit(CoordinatorResult<T, CoordinatorRecord> generated) {
+        var result = deletedNotes.clear(generated);
         capacity.requireRoomFor(result);
         return result;
     }

@@ -3,7 +3,9 @@ package io.raftlog.broker.group.hosted;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
 import io.raftlog.protocol.v1.RebalanceCause;
+import java.util.HashSet;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
@@ -12,22 +14,49 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
  * Wraps the coordinator's timer. It adds rebalance notes to the results of timeouts (session timeout, rebalance
  * timeout, deletion of an empty group), and substitutes the SDK's session timeout for SDK members.
  *
+ * <p>It also measures the timeouts with long keys. The library schedules a member's timeouts before its records are
+ * written, so they outlive a refused request, and no record accounts for them.
+ *
  * <p>Confined to the coordinator's thread.
  */
-record GroupTimer(
-        CoordinatorTimer<CoordinatorRecord> timer,
-        RebalanceHistory history,
-        DeletedGroupNotes deletedNotes,
-        SdkSessions sessions)
-        implements CoordinatorTimer<CoordinatorRecord> {
+final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
     private static final int MEMBER_ID_CHARS = 36;
     private static final String SESSION_TIMEOUT = "session-timeout-";
+
+    /** A timeout with a key up to this length is part of the estimate for its member. */
+    private static final int ORDINARY_KEY_CHARS = 256;
+
+    /** A timeout holds its key and the ids in it, this class another copy, and a character takes up to two bytes. */
+    private static final long BYTES_PER_KEY_CHAR = 6;
+
+    private final CoordinatorTimer<CoordinatorRecord> timer;
+    private final RebalanceHistory history;
+    private final DeletedGroupNotes deletedNotes;
+    private final SdkSessions sessions;
+    private final Set<String> longKeys = new HashSet<>();
+    private long bytes;
+
+    GroupTimer(
+            CoordinatorTimer<CoordinatorRecord> timer,
+            RebalanceHistory history,
+            DeletedGroupNotes deletedNotes,
+            SdkSessions sessions) {
+        this.timer = timer;
+        this.history = history;
+        this.deletedNotes = deletedNotes;
+        this.sessions = sessions;
+    }
+
+    /** Estimates the heap of the pending timeouts that have long keys. */
+    long bytes() {
+        return bytes;
+    }
 
     @Override
     public void schedule(
             String key, long delay, TimeUnit unit, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
         long delayMs = sdkSessionTimeoutMs(key).orElse(unit.toMillis(delay));
-        timer.schedule(key, delayMs, TimeUnit.MILLISECONDS, retry, withNotes(key, operation));
+        timer.schedule(key, delayMs, TimeUnit.MILLISECONDS, retry, track(key, operation));
     }
 
     @Override
@@ -38,17 +67,18 @@ record GroupTimer(
             boolean retry,
             long retryBackoff,
             TimeoutOperation<CoordinatorRecord> operation) {
-        timer.schedule(key, delay, unit, retry, retryBackoff, withNotes(key, operation));
+        timer.schedule(key, delay, unit, retry, retryBackoff, track(key, operation));
     }
 
     @Override
     public void scheduleIfAbsent(
             String key, long delay, TimeUnit unit, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
-        timer.scheduleIfAbsent(key, delay, unit, retry, withNotes(key, operation));
+        timer.scheduleIfAbsent(key, delay, unit, retry, track(key, operation));
     }
 
     @Override
     public void cancel(String key) {
+        release(key);
         timer.cancel(key);
     }
 
@@ -57,8 +87,21 @@ record GroupTimer(
         return timer.isScheduled(key);
     }
 
-    private TimeoutOperation<CoordinatorRecord> withNotes(String key, TimeoutOperation<CoordinatorRecord> operation) {
-        return () -> deletedNotes.clear(history.note(operation.generateRecords(), triggerOf(key)));
+    /** Counts a timeout until it fires, and adds the notes to its result. */
+    private TimeoutOperation<CoordinatorRecord> track(String key, TimeoutOperation<CoordinatorRecord> operation) {
+        if (key.length() > ORDINARY_KEY_CHARS && longKeys.add(key)) {
+            bytes += BYTES_PER_KEY_CHAR * key.length();
+        }
+        return () -> {
+            release(key);
+            return deletedNotes.clear(history.note(operation.generateRecords(), triggerOf(key)));
+        };
+    }
+
+    private void release(String key) {
+        if (longKeys.remove(key)) {
+            bytes -= BYTES_PER_KEY_CHAR * key.length();
+        }
     }
 
     /**

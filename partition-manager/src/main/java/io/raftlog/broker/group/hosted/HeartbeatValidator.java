@@ -33,6 +33,9 @@ final class HeartbeatValidator {
     /** The Kafka library derives partition counts in cubic time. */
     private static final int MAX_SUBTOPOLOGIES = 1_000;
 
+    /** A chain of the most subtopologies takes a fifth of this. */
+    private static final long MAX_TOPOLOGY_STEPS = 5_000_000;
+
     private HeartbeatValidator() {}
 
     /** @param assignors the names of the coordinator's assignors */
@@ -76,6 +79,9 @@ final class HeartbeatValidator {
         require(
                 subtopologies.size() <= MAX_SUBTOPOLOGIES,
                 "a topology has at most " + MAX_SUBTOPOLOGIES + " subtopologies: split it");
+        require(
+                steps(subtopologies) <= MAX_TOPOLOGY_STEPS,
+                "the topology connects too many source and repartition topics: split it");
         subtopologies.stream().flatMap(HeartbeatValidator::topics).forEach(HeartbeatValidator::validateTopic);
         requireSupported(request, subtopologies);
         requireNotBlank(request.memberId(), "member id");
@@ -109,6 +115,19 @@ final class HeartbeatValidator {
         require(
                 subtopologies.stream().allMatch(one -> one.sourceTopicRegex().isEmpty()),
                 "streams groups do not support patterns of source topics: name the topics, or use group.protocol=classic");
+    }
+
+    /**
+     * An upper bound for the steps in which the library derives the partition counts of repartition topics. In each
+     * round it visits all sources of a subtopology for each of its sinks, and it may need a round for each subtopology.
+     */
+    private static long steps(List<Subtopology> subtopologies) {
+        return subtopologies.size()
+                * subtopologies.stream()
+                        .mapToLong(one -> (long) one.repartitionSinkTopics().size()
+                                * (one.sourceTopics().size()
+                                        + one.repartitionSourceTopics().size()))
+                        .sum();
     }
 
     private static Stream<String> topics(Subtopology subtopology) {

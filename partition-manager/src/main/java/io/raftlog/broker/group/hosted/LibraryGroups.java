@@ -5,6 +5,7 @@ import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
@@ -59,12 +60,22 @@ final class LibraryGroups {
         return bytes + request.protocolType().length() + bytesOf(request.protocols());
     }
 
-    /** Estimates the heap of all members of classic groups. It visits every group. */
-    long bytesOfClassicMembers() {
+    /** Estimates the heap of a group that has no records. A character takes up to two bytes. */
+    static long bytesOfGroup(String groupId) {
+        return 2L * groupId.length();
+    }
+
+    /**
+     * Estimates the heap of all classic groups and their members. It visits every group.
+     *
+     * @param hasRecords whether a group's records are counted already. A refused commit leaves a group without any.
+     */
+    long bytesOfClassicGroups(Predicate<String> hasRecords) {
         long bytes = 0;
         long pending = 0;
         for (String groupId : groups.groupIds()) {
             if (groups.group(groupId) instanceof ClassicGroup group) {
+                bytes += hasRecords.test(groupId) ? 0 : bytesOfGroup(groupId);
                 pending += group.numPendingJoinMembers();
                 for (ClassicGroupMember member : group.allMembers()) {
                     bytes += bytesOfMember(groupId, member.clientId(), member.groupInstanceId())

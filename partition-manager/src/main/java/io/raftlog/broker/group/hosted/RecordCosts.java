@@ -105,7 +105,7 @@ final class RecordCosts {
                     + (long) COPIES * (((GroupNote) record.key()).bytes().length + ((GroupNote) value).bytes().length);
         }
         long valueBytes = size(value, record.value().version());
-        long bytes = RECORD_BYTES + COPIES * (size(record.key(), record.key().highestSupportedVersion()) + valueBytes);
+        long bytes = RECORD_BYTES + COPIES * (keyBytes(record) + valueBytes);
         if (value instanceof ConsumerGroupMemberMetadataValue member) {
             return bytes
                     + MEMBER_BYTES
@@ -119,6 +119,11 @@ final class RecordCosts {
         }
         // The members of classic groups are counted by LibraryGroups.
         return value instanceof GroupMetadataValue ? bytes : bytes + NUMBER_EXPANSION * valueBytes;
+    }
+
+    /** The size of a record's serialized key. */
+    static long keyBytes(CoordinatorRecord record) {
+        return size(record.key(), record.key().highestSupportedVersion());
     }
 
     private static long size(ApiMessage message, short version) {

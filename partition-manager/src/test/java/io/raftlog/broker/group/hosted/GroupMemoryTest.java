@@ -8,6 +8,7 @@ import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.Subscription;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -38,7 +39,9 @@ class GroupMemoryTest extends KafkaGroupRequests {
         OFFSET_METADATA,
         SUBSCRIPTION,
         CLASSIC_METADATA,
-        PENDING_MEMBER
+        PENDING_MEMBER,
+        GROUP_OF_A_REFUSED_COMMIT,
+        TIMEOUT_OF_A_REFUSED_MEMBER
     }
 
     @BeforeEach
@@ -97,6 +100,16 @@ class GroupMemoryTest extends KafkaGroupRequests {
     }
 
     @Test
+    void aCommitWhoseKeysRepeatALongGroupIdIsRefusedBeforeItIsSerialized() {
+        List<Offset> offsets = IntStream.range(0, 1_000)
+                .mapToObj(partition -> groups.offset(partition, 1))
+                .toList();
+
+        assertThat(groups.awaitRefusal(groups.commit(LONG, offsets)))
+                .hasValueSatisfying(refusal -> assertThat(refusal.message()).contains("change fewer partitions"));
+    }
+
+    @Test
     void anExpensivePatternIsRefusedOnBothProtocols() {
         String pattern = "(a{1000}){100}";
 
@@ -111,6 +124,15 @@ class GroupMemoryTest extends KafkaGroupRequests {
 
     @Test
     void aTopologyWithTooManyTasksIsRefused() {
+        assertThat(errorOfTopology(101, 0)).contains("101000 tasks");
+    }
+
+    @Test
+    void aTopologyWhosePartitionCountsTakeTooLongToDeriveIsRefused() {
+        assertThat(errorOfTopology(1_000, 6)).contains("too many source and repartition topics");
+    }
+
+    private String errorOfTopology(int subtopologies, int sinks) {
         var request = new StreamsGroupHeartbeatRequestData()
                 .setGroupId("streams")
                 .setMemberId("member")
@@ -120,15 +142,16 @@ class GroupMemoryTest extends KafkaGroupRequests {
                 .setStandbyTasks(List.of())
                 .setWarmupTasks(List.of())
                 .setTopology(new Topology()
-                        .setSubtopologies(IntStream.range(0, 101)
+                        .setSubtopologies(IntStream.range(0, subtopologies)
                                 .mapToObj(id -> new Subtopology()
                                         .setSubtopologyId("" + id)
-                                        .setSourceTopics(List.of(TOPIC)))
+                                        .setSourceTopics(List.of(TOPIC))
+                                        .setRepartitionSinkTopics(Collections.nCopies(sinks, "sink")))
                                 .toList()));
 
         var result = groups.await(kafka.streamsHeartbeat(context(ApiKeys.STREAMS_GROUP_HEARTBEAT, (short) 0), request));
 
-        assertThat(result.data().errorMessage()).contains("101000 tasks");
+        return result.data().errorMessage();
     }
 
     private boolean grows(Growth growth, int number) {
@@ -143,6 +166,14 @@ class GroupMemoryTest extends KafkaGroupRequests {
                         == Errors.NONE;
             case CLASSIC_METADATA -> joins((short) 3, "classic", LONG);
             case PENDING_MEMBER -> joins(HAS_PENDING_MEMBERS, LONG, "");
+            case GROUP_OF_A_REFUSED_COMMIT -> commits(number + LONG, 0, LONG + LONG);
+            // The member's record cannot be serialized.
+            case TIMEOUT_OF_A_REFUSED_MEMBER ->
+                heartbeat(joining(number)
+                                .setMemberId(number + LONG)
+                                .setRackId(LONG.repeat(9))
+                                .setSubscribedTopicNames(List.of()))
+                        != Errors.POLICY_VIOLATION;
         };
     }
 
