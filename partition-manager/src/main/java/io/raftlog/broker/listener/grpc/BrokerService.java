@@ -44,6 +44,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /**
  * Binds the gRPC service that produces and fetches records.
@@ -51,6 +52,9 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 final class BrokerService {
+    /** The limit on the offsets of one partition in a request. Each waits for a quorum, and may search the log. */
+    private static final int MAX_OFFSETS_PER_PARTITION = 8;
+
     private final Api api;
     private final Handlers handlers;
     private final Endpoint<ProduceRequest, List<CompletableFuture<Appended>>> produce;
@@ -105,9 +109,8 @@ final class BrokerService {
                 // Copies bypass the topic's limits, so they also need the ALTER permission.
                 request -> List.of(
                         WRITE.topic(topicId(request.getPartition())), ALTER.topic(topicId(request.getPartition()))),
-                (caller, request) -> CallBudget.current()
-                        .retainRequestUntil(handlers.produce()
-                                .copy(Protos.partitionId(request.getPartition()), buffers(request.getBatchesList())))
+                (caller, request) -> handlers.produce()
+                        .copy(Protos.partitionId(request.getPartition()), buffers(request.getBatchesList()))
                         .thenApply(next -> AppendCopiesResponse.newBuilder()
                                 .setNextOffset(next)
                                 .build()));
@@ -116,9 +119,7 @@ final class BrokerService {
                 /* requiresReadyNode= */ true,
                 request -> DESCRIBE.topics(
                         request.getPartitionsList(), entry -> new Resource.TopicId(topicId(entry.getPartition()))),
-                (caller, request) -> Futures.all(request.getPartitionsList().stream()
-                                .map(service::listOffset)
-                                .toList())
+                (caller, request) -> service.listOffsets(request)
                         .thenApply(offsets -> ListOffsetsResponse.newBuilder()
                                 .addAllPartitions(offsets)
                                 .build()),
@@ -220,6 +221,18 @@ final class BrokerService {
                         .setPartition(entry.getPartition())
                         .setError(error));
         return response.build();
+    }
+
+    private CompletableFuture<List<ListedOffset>> listOffsets(ListOffsetsRequest request) {
+        var counts = request.getPartitionsList().stream()
+                .collect(Collectors.groupingBy(
+                        entry -> Protos.partitionId(entry.getPartition()), Collectors.counting()));
+        if (counts.values().stream().anyMatch(count -> count > MAX_OFFSETS_PER_PARTITION)) {
+            throw RequestException.invalid(
+                    "a request names a partition at most " + MAX_OFFSETS_PER_PARTITION + " times");
+        }
+        return Futures.all(
+                request.getPartitionsList().stream().map(this::listOffset).toList());
     }
 
     private CompletableFuture<ListedOffset> listOffset(ListOffsetsPartition entry) {

@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.grpc;
 
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Handlers;
+import java.util.concurrent.Executor;
 
 /**
  * The gRPC services for clients.
@@ -9,8 +10,8 @@ import io.raftlog.broker.api.Handlers;
  * @param maxBytesPerStream a produce stream is not read while it has more unacknowledged bytes than this
  */
 public record ClientServices(Api api, Handlers handlers, int maxBytesPerStream) {
-    GrpcEndpoints bind() {
-        var endpoints = new GrpcEndpoints(api);
+    GrpcEndpoints bind(Executor executor) {
+        var endpoints = new GrpcEndpoints(api, executor);
         BrokerService.bind(endpoints, handlers, maxBytesPerStream);
         ClusterService.bind(endpoints, handlers);
         GroupService.bind(endpoints, handlers.groups());

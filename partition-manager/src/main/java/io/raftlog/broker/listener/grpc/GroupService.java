@@ -12,9 +12,8 @@ import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
 import io.raftlog.protocol.v1.GroupsGrpc;
-import java.util.LinkedHashSet;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /** Binds the {@code Groups} service to its handler, and declares the permissions of each method. */
@@ -30,7 +29,7 @@ final class GroupService {
                                         .map(DESCRIBE::topic))
                         .toList(),
                 groups::heartbeat);
-        endpoints.unary(
+        endpoints.longPoll(
                 GroupsGrpc.getAwaitAssignmentChangeMethod(),
                 request -> List.of(READ.group(request.getGroupId())),
                 (caller, request) -> groups.awaitAssignmentChange(request));
@@ -42,15 +41,15 @@ final class GroupService {
                 GroupsGrpc.getFetchOffsetsMethod(),
                 request -> List.of(DESCRIBE.group(request.getGroupId())),
                 (caller, request) -> groups.fetchOffsets(request));
-        endpoints.unary(
+        endpoints.bulk(
                 GroupsGrpc.getListGroupsMethod(),
                 request -> List.of(DESCRIBE.group(Permission.ANY)),
                 (caller, request) -> groups.list());
-        endpoints.unary(
+        endpoints.bulk(
                 GroupsGrpc.getDescribeGroupMethod(),
                 request -> List.of(DESCRIBE.group(request.getGroupId())),
                 (caller, request) -> groups.describe(request));
-        endpoints.unary(
+        endpoints.bulk(
                 GroupsGrpc.getGetGroupLagMethod(),
                 request -> request.getGroupIdsCount() == 0
                         ? List.of(DESCRIBE.group(Permission.ANY))
@@ -58,15 +57,15 @@ final class GroupService {
                                 .map(DESCRIBE::group)
                                 .toList(),
                 (caller, request) -> groups.lag(request));
-        endpoints.unary(
+        endpoints.bulk(
                 GroupsGrpc.getGetGroupHistoryMethod(),
                 request -> List.of(DESCRIBE.group(request.getGroupId())),
                 (caller, request) -> groups.history(request));
-        endpoints.unary(
+        endpoints.bulk(
                 GroupsGrpc.getResetOffsetsMethod(),
                 request -> List.of(READ.group(request.getGroupId())),
                 (caller, request) -> groups.resetOffsets(request));
-        endpoints.unary(
+        endpoints.bulk(
                 GroupsGrpc.getUndoResetMethod(),
                 request -> List.of(READ.group(request.getGroupId())),
                 (caller, request) -> groups.undoReset(request));
@@ -74,7 +73,7 @@ final class GroupService {
                 GroupsGrpc.getDeleteGroupMethod(),
                 request -> List.of(DELETE.group(request.getGroupId())),
                 (caller, request) -> groups.delete(request));
-        endpoints.unary(
+        endpoints.bulk(
                 GroupsGrpc.getListGroupConfigsMethod(),
                 request -> List.of(DESCRIBE_CONFIGS.group(Permission.ANY)),
                 (caller, request) -> groups.listConfigs());
@@ -85,14 +84,15 @@ final class GroupService {
     }
 
     private static List<Permission> commitPermissions(CommitOffsetsRequest request) {
-        Set<Permission> permissions = new LinkedHashSet<>();
+        List<Permission> permissions = new ArrayList<>();
         permissions.add(READ.group(request.getGroupId()));
-        request.getOffsetsList()
-                .forEach(offset -> permissions.add(
-                        READ.topic(Protos.partitionId(offset.getPartition()).topicId())));
+        request.getOffsetsList().stream()
+                .map(offset -> Protos.partitionId(offset.getPartition()).topicId())
+                .distinct()
+                .forEach(topic -> permissions.add(READ.topic(topic)));
         if (request.hasTransaction()) {
             permissions.add(WRITE.transactionalId(request.getTransaction().getTransactionalId()));
         }
-        return List.copyOf(permissions);
+        return permissions;
     }
 }

@@ -3,6 +3,7 @@ package io.raftlog.broker.listener.grpc;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
@@ -10,10 +11,12 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.api.Endpoint;
 import io.raftlog.broker.api.Permission;
+import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
@@ -29,11 +32,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -82,10 +89,12 @@ final class GrpcEndpoints {
     }
 
     private final Api api;
+    private final KeyedExecutor bulk;
     private final Map<String, ServerServiceDefinition.Builder> services = new LinkedHashMap<>();
 
-    GrpcEndpoints(Api api) {
+    GrpcEndpoints(Api api, Executor executor) {
         this.api = api;
+        this.bulk = new KeyedExecutor(executor);
     }
 
     Api api() {
@@ -107,20 +116,105 @@ final class GrpcEndpoints {
             Function<Q, List<Permission>> permissions,
             BiFunction<Caller, Q, CompletableFuture<R>> handler,
             BiFunction<Q, Error, R> errorResponse) {
+        bindUnary(
+                method,
+                requiresReadyNode,
+                permissions,
+                (caller, request) -> whileCounted(() -> handler.apply(caller, request)),
+                errorResponse);
+    }
+
+    /**
+     * Binds a unary method whose cost depends on the node's state instead of on the request's size. Its calls run one
+     * at a time, and a call that ends while it waits is dropped.
+     */
+    <Q, R extends Message> void bulk(
+            MethodDescriptor<Q, R> method,
+            Function<Q, List<Permission>> permissions,
+            BiFunction<Caller, Q, CompletableFuture<R>> handler) {
+        bindUnary(
+                method,
+                true,
+                permissions,
+                (caller, request) -> inTurn(method, () -> handler.apply(caller, request)),
+                errorField(method));
+    }
+
+    /** Binds a unary method that only waits. Its call may be evicted, so its handler must hold little. */
+    <Q, R extends Message> void longPoll(
+            MethodDescriptor<Q, R> method,
+            Function<Q, List<Permission>> permissions,
+            BiFunction<Caller, Q, CompletableFuture<R>> handler) {
+        bindUnary(method, true, permissions, handler, errorField(method));
+    }
+
+    /**
+     * Runs the current call's handler, and keeps its request counted until the handler is done. Otherwise a caller that
+     * cancels its calls could start any amount of work.
+     */
+    private static <R> CompletableFuture<R> whileCounted(Supplier<CompletableFuture<R>> handler) {
+        CompletableFuture<Void> done = CallBudget.current().retainRequestUntil(new CompletableFuture<>());
+        CompletableFuture<R> response = Context.current().isCancelled()
+                ? callEnded().toFuture()
+                : CompletableFuture.completedFuture(handler).thenCompose(Supplier::get);
+        response.whenComplete((result, failure) -> done.complete(null));
+        return response;
+    }
+
+    private <R> CompletableFuture<R> inTurn(Object key, Supplier<CompletableFuture<R>> handler) {
+        Context call = Context.current();
+        // The queue reaches the request only through this reference, which the end of the call clears.
+        var waiting = new AtomicReference<@Nullable Supplier<CompletableFuture<R>>>(handler);
+        CompletableFuture<R> response = bulk.submit(key, () -> {
+            Context previous = call.attach();
+            try {
+                return whileCounted(Objects.requireNonNullElse(waiting.getAndSet(null), callEnded()::toFuture));
+            } finally {
+                call.detach(previous);
+            }
+        });
+        call.addListener(
+                ended -> {
+                    if (waiting.getAndSet(null) != null) {
+                        response.completeExceptionally(callEnded());
+                    }
+                },
+                Runnable::run);
+        return response;
+    }
+
+    private static RequestException callEnded() {
+        return new RequestException(ErrorCode.TIMED_OUT, "the call has ended before its turn", "");
+    }
+
+    private <Q, R extends Message> void bindUnary(
+            MethodDescriptor<Q, R> method,
+            boolean requiresReadyNode,
+            Function<Q, List<Permission>> permissions,
+            BiFunction<Caller, Q, CompletableFuture<R>> handler,
+            BiFunction<Q, Error, R> errorResponse) {
         var endpoint = new Method<Q, R>(
                 method, requiresReadyNode, permissions, handler, (response, result) -> result.accept(label(response)));
         bind(
                 method,
-                caller -> ServerCalls.asyncUnaryCall((request, out) -> api.call(endpoint, caller, request)
-                        .exceptionally(failure -> errorResponse.apply(request, error(endpoint.name(), failure)))
-                        .whenComplete((response, status) -> {
-                            if (status == null) {
-                                out.onNext(response);
-                                out.onCompleted();
-                            } else {
-                                out.onError(status);
-                            }
-                        })));
+                caller -> ServerCalls.asyncUnaryCall((request, out) -> respond(
+                        api.call(endpoint, caller, request)
+                                .exceptionally(
+                                        failure -> errorResponse.apply(request, error(endpoint.name(), failure))),
+                        out)));
+    }
+
+    /** Sends the response of the current call. If the call has ended by then, the response is not even serialized. */
+    private static <R> void respond(CompletableFuture<R> result, StreamObserver<R> out) {
+        Context call = Context.current();
+        result.whenComplete((response, status) -> {
+            if (status != null) {
+                out.onError(status);
+            } else if (!call.isCancelled()) {
+                out.onNext(response);
+                out.onCompleted();
+            }
+        });
     }
 
     /** Binds a method that streams or can be cancelled. Its handler must pass each request to {@link Api#call}. */

@@ -76,7 +76,7 @@ public final class GrpcListener implements AutoCloseable {
             Duration maxIdle)
             throws IOException {
         CallerErrorLogFilter.install();
-        GrpcEndpoints endpoints = services.bind();
+        GrpcEndpoints endpoints = services.bind(executor);
         List<ServerServiceDefinition> all = endpoints.services().stream()
                 .map(service -> MessageGuard.around(service, services.api()))
                 .toList();

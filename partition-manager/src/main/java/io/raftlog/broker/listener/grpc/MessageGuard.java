@@ -1,6 +1,7 @@
 package io.raftlog.broker.listener.grpc;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.ForwardingServerCallListener;
@@ -100,7 +101,8 @@ final class MessageGuard {
             CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
             // Batches are not copied. Other fields are, because long-lived state would retain the whole array.
             in.enableAliasing(WITH_RECORDS.contains(method.getFullMethodName()));
-            return prototype.getParserForType().parseFrom(in);
+            // Unknown fields are dropped, because a long poll holds its request even after its call has ended.
+            return DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(in);
         }
 
         private Unreadable unreadable(Throwable cause) {

@@ -20,12 +20,13 @@ final class TransactionService {
                 request -> Stream.concat(
                                 Stream.of(WRITE.transactionalId(TransactionHandler.transactionalId(request))),
                                 request.getPartitionsList().stream()
-                                        .map(partition -> WRITE.topic(
-                                                Protos.partitionId(partition).topicId())))
-                        .distinct()
+                                        .map(partition ->
+                                                Protos.partitionId(partition).topicId())
+                                        .distinct()
+                                        .map(WRITE::topic))
                         .toList(),
                 (caller, request) -> transactions.begin(request));
-        endpoints.unary(
+        endpoints.bulk(
                 TransactionsGrpc.getListTransactionsMethod(),
                 request -> List.of(DESCRIBE.transactionalId(Permission.ANY)),
                 (caller, request) -> transactions.list());

@@ -10,8 +10,10 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.runtime.ListEntries;
+import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AppendCopiesRequest;
 import io.raftlog.protocol.v1.BrokerGrpc;
@@ -24,7 +26,9 @@ import io.raftlog.protocol.v1.FetchRequest;
 import io.raftlog.protocol.v1.FetchResponse;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
+import io.raftlog.protocol.v1.GroupsGrpc;
 import io.raftlog.protocol.v1.InitProducerRequest;
+import io.raftlog.protocol.v1.ListGroupConfigsRequest;
 import io.raftlog.protocol.v1.ListOffsetsPartition;
 import io.raftlog.protocol.v1.ListOffsetsRequest;
 import io.raftlog.protocol.v1.PartitionId;
@@ -37,6 +41,10 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -123,6 +131,58 @@ class GrpcListenerTest {
     }
 
     @Test
+    void theRequestOfACancelledCallIsCountedUntilItsHandlerIsDone() throws Exception {
+        CompletableFuture<Void> commit = server.node.holdProposals();
+        var request =
+                CreateTopicRequest.newBuilder().setName("made").putConfigs("retention.ms", "1" + " ".repeat(10_000));
+        var call = ClusterGrpc.newFutureStub(server.channel).createTopic(request.build());
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> !server.node.proposed.isEmpty());
+
+        call.cancel(true);
+        awaitEarlierFrames();
+
+        assertThat(server.node.budgets.requests().usedBytes()).isGreaterThan(10_000);
+        commit.complete(null);
+        await().atMost(MemoryGrpcServer.DEADLINE)
+                .until(() -> server.node.budgets.requests().usedBytes() == 0);
+    }
+
+    @Test
+    void bulkCallsRunOneAtATimeAndACancelledOneIsDroppedWhileItWaits() throws Exception {
+        BlockingQueue<String> results = new LinkedBlockingQueue<>();
+        server.close();
+        server = new MemoryGrpcServer(1 << 20, Authorizer.ALLOW_ALL, new NodeMeter() {
+            @Override
+            public void recordResponse(String method, String code) {
+                if (method.equals("ListGroupConfigs")) {
+                    results.add(code);
+                }
+            }
+        });
+        CompletableFuture<Void> commit = server.node.holdProposals();
+        var stub = GroupsGrpc.newFutureStub(server.channel);
+        var running = stub.listGroupConfigs(ListGroupConfigsRequest.getDefaultInstance());
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> !server.node.proposed.isEmpty());
+        var waiting = stub.listGroupConfigs(ListGroupConfigsRequest.getDefaultInstance());
+        awaitEarlierFrames();
+
+        waiting.cancel(true);
+
+        assertThat(results.poll(MemoryGrpcServer.DEADLINE.toSeconds(), TimeUnit.SECONDS))
+                .isEqualTo(ErrorCode.TIMED_OUT.label());
+        commit.complete(null);
+        assertThat(running.get().hasError()).isFalse();
+    }
+
+    /** The server has one connection and one handler thread, so it answers this call after the frames before it. */
+    private void awaitEarlierFrames() {
+        assertThat(stubFor("c")
+                        .getMetadata(GetMetadataRequest.getDefaultInstance())
+                        .hasError())
+                .isFalse();
+    }
+
+    @Test
     void theClusterServiceReturnsTopicsErrorsAndStatus() {
         ClusterGrpc.ClusterBlockingStub cluster = ClusterGrpc.newBlockingStub(server.channel);
 
@@ -178,6 +238,23 @@ class GrpcListenerTest {
         assertThat(listed.getPartitions(1).getTimestamp()).isEqualTo(1_000);
         assertThat(withoutPosition.getPartitions(0).getError().getCode()).isEqualTo(ErrorCode.INVALID_REQUEST.id());
         assertThat(producer.getProducerId()).isPositive();
+    }
+
+    @Test
+    void aQueryOfOffsetsThatRepeatsAPartitionTooOftenIsRefused() {
+        var entry = ListOffsetsPartition.newBuilder()
+                .setPartition(server.id)
+                .setLatest(true)
+                .build();
+
+        var listed = server.broker()
+                .listOffsets(ListOffsetsRequest.newBuilder()
+                        .addAllPartitions(Collections.nCopies(9, entry))
+                        .build());
+
+        assertThat(listed.getPartitionsList())
+                .map(one -> one.getError().getCode())
+                .containsOnly(ErrorCode.INVALID_REQUEST.id());
     }
 
     @Test
