@@ -7,8 +7,10 @@ import java.util.UUID;
  *
  * <p>The last 32 bits of a topic id are zero, so topic id and partition number fit into one UUID. {@link #asUuid()} is
  * the id of the partition's Raft group and the name of its directory. Immutable.
+ *
+ * <p>The order lets hash maps find an id in logarithmic time even if a caller has chosen ids with equal hash codes.
  */
-public record PartitionId(UUID topicId, int partition) {
+public record PartitionId(UUID topicId, int partition) implements Comparable<PartitionId> {
     private static final long PARTITION_BITS = 0xFFFF_FFFFL;
 
     public PartitionId {
@@ -35,6 +37,12 @@ public record PartitionId(UUID topicId, int partition) {
         long low = uuid.getLeastSignificantBits();
         return new PartitionId(
                 new UUID(uuid.getMostSignificantBits(), low & ~PARTITION_BITS), (int) ((low & PARTITION_BITS) - 1));
+    }
+
+    @Override
+    public int compareTo(PartitionId other) {
+        int byTopic = topicId.compareTo(other.topicId);
+        return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
     }
 
     @Override

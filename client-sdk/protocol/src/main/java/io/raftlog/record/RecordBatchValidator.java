@@ -281,7 +281,7 @@ public final class RecordBatchValidator {
             refusal = rules.timestampCheck().apply(timestamp).orElse(null);
         }
         if (refusal != null) {
-            addError(index, errors.size() < MIN_RECORD_ERRORS ? refusal.message() : "its timestamp is not allowed");
+            addError(index, invalidTimestamp == null ? refusal.message() : "its timestamp is not allowed");
             invalidTimestamp = invalidTimestamp == null ? refusal : invalidTimestamp;
         }
     }

@@ -92,6 +92,23 @@ class CompressionBombTest {
         assertThat(refusal.recordErrors()).hasSizeBetween(16, 16 + batch.sizeInBytes() / 64);
     }
 
+    @Test
+    void onlyTheFirstInvalidTimestampOfABatchHasALongMessage() {
+        RecordBatch batch = batch(
+                CompressionCodec.NONE,
+                Collections.nCopies(10, record(null, null)).toArray(SampleRecord[]::new));
+        var reason = Refusal.of(ErrorCode.INVALID_TIMESTAMP, "long");
+        var rules = new BatchRules(1 << 20, 1 << 20, false, false, timestamp -> Optional.of(reason), Optional.empty());
+
+        Refusal refusal =
+                RecordBatchValidator.validate(batch.bytes(), rules).refusal().orElseThrow();
+
+        assertThat(refusal.recordErrors())
+                .hasSize(10)
+                .filteredOn(error -> error.message().equals("long"))
+                .hasSize(1);
+    }
+
     private static List<ByteBuffer> keys(RecordBatch batch) {
         List<ByteBuffer> keys = new ArrayList<>();
         try (RecordScanner records = RecordScanner.withKeys(batch)) {

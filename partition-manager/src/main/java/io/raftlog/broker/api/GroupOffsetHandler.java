@@ -31,6 +31,7 @@ import io.raftlog.protocol.v1.FetchedOffset;
 import io.raftlog.protocol.v1.GroupMember;
 import io.raftlog.protocol.v1.OffsetToCommit;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -92,7 +93,7 @@ record GroupOffsetHandler(
                             .exceptionallyCompose(failure -> nameNewOwners(
                                     request.getGroupId(),
                                     member,
-                                    Set.copyOf(partitions),
+                                    new HashSet<>(partitions),
                                     RequestException.unwrap(failure)));
                 })
                 .thenAccept(refused::putAll)

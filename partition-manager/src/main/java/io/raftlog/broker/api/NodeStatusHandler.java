@@ -75,9 +75,7 @@ public final class NodeStatusHandler {
                 .setMaxHeapBytes(Runtime.getRuntime().maxMemory())
                 .setJavaVersion(System.getProperty("java.version"));
         partitions.all().stream()
-                .sorted(Comparator.comparing(
-                        LocalPartition::id,
-                        Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition)))
+                .sorted(Comparator.comparing(LocalPartition::id))
                 .forEach(partition ->
                         partition.status().ifPresent(status -> response.addReplicas(replica(partition.id(), status))));
         for (StatusNotice notice : notices.get()) {

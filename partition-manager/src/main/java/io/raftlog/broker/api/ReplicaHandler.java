@@ -4,6 +4,7 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.storage.DiskUsage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionCheckpoint.Producer;
 import io.raftlog.partition.PartitionReplica;
@@ -11,8 +12,10 @@ import io.raftlog.protocol.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Describes and trims the replicas on this node.
@@ -22,6 +25,10 @@ import java.util.concurrent.CompletableFuture;
 public final class ReplicaHandler {
     public record Disk(long totalBytes, long freeBytes) {}
 
+    /** Each trim is a Raft entry and a new file of the Raft log, and the partition's appends wait behind it. */
+    static final int MAX_TRIMS_IN_FLIGHT = 4;
+
+    private final Map<PartitionId, Integer> trims = new ConcurrentHashMap<>();
     private final Routing routing;
     private final Path dataDirectory;
 
@@ -42,10 +49,23 @@ public final class ReplicaHandler {
                 partition -> beforeOffset < 0
                         ? RequestException.invalid("offset " + beforeOffset + " is negative")
                                 .toFuture()
-                        : partition
-                                .advanceLogStart(beforeOffset)
+                        : advanceLogStart(partition, beforeOffset)
                                 .thenApply(result ->
                                         routing.appended(partition, result).logStartOffset()));
+    }
+
+    private CompletableFuture<AppendResult> advanceLogStart(LocalPartition partition, long offset) {
+        PartitionId id = partition.id();
+        CompletableFuture<AppendResult> result = trims.merge(id, 1, Integer::sum) > MAX_TRIMS_IN_FLIGHT
+                ? new RequestException(
+                                ErrorCode.BUSY,
+                                "other trims of " + routing.name(id) + " are in flight",
+                                "try again shortly")
+                        .toFuture()
+                : CompletableFuture.completedFuture(offset).thenCompose(partition::advanceLogStart);
+        result.whenComplete(
+                (done, failure) -> trims.computeIfPresent(id, (same, count) -> count == 1 ? null : count - 1));
+        return result;
     }
 
     /**

@@ -44,6 +44,9 @@ public final class TopicCreation {
      */
     private static final Duration AUTO_CREATION_LEADER_WAIT = Duration.ofSeconds(3);
 
+    /** A request creates at most this many topics automatically. The client asks again for those that are missing. */
+    private static final int MAX_AUTO_CREATIONS = 100;
+
     private final Api api;
     private final TopicHandler topics;
     private final MetadataHandler metadata;
@@ -186,7 +189,12 @@ public final class TopicCreation {
 
     /** Starts the automatic creation of the given topics, if they are missing and the caller may create them. */
     public void createMissing(Caller caller, Collection<String> names) {
-        for (String name : names) {
+        MetadataImage image = metadata.image();
+        List<String> missing = names.stream()
+                .filter(name -> TopicRules.checkNewName(name, image).isEmpty())
+                .limit(MAX_AUTO_CREATIONS)
+                .toList();
+        for (String name : missing) {
             CompletableFuture<Void> creation = new CompletableFuture<>();
             if (checkName(name, metadata.image()).isEmpty() && inFlight.putIfAbsent(name, creation) == null) {
                 createWithDefaults(caller, name).whenComplete((done, failure) -> {

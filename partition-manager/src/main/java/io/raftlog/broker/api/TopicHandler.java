@@ -20,7 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -122,7 +122,7 @@ public final class TopicHandler {
             Command command = Commands.alterTopic(
                     topic.id(),
                     request.getSetConfigsMap(),
-                    Set.copyOf(request.getUnsetConfigsList()),
+                    new TreeSet<>(request.getUnsetConfigsList()),
                     request.getPartitions(),
                     request.getAcceptKeyOrderBreak(),
                     assignments);

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster;
 
+import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.common.Futures;
@@ -37,6 +38,7 @@ public final class MetadataAccess {
     private final LatestMetadata images;
     private final Duration timeout;
     private final Executor executor;
+    private final KeyedExecutor dryRuns;
     private final CoalescedCalls catchUp;
 
     /** @param timeout how long this node may take to apply a committed change */
@@ -46,6 +48,7 @@ public final class MetadataAccess {
         this.images = images;
         this.timeout = timeout;
         this.executor = executor;
+        this.dryRuns = new KeyedExecutor(executor);
         this.catchUp = new CoalescedCalls(
                 () -> group.propose(Commands.barrier())
                         .thenCompose(this::applied)
@@ -157,11 +160,13 @@ public final class MetadataAccess {
         if (!dryRun) {
             return change(command);
         }
-        return freshImage().thenApply(image -> {
-            var state = new MetadataState(image);
-            accepted(state.apply(command));
-            return state.image();
-        });
+        // A dry run visits all topics. One at a time is queued, so that thousands do not delay the fetches behind them.
+        return freshImage()
+                .thenCompose(image -> dryRuns.supply(this, () -> {
+                    var state = new MetadataState(image);
+                    accepted(state.apply(command));
+                    return state.image();
+                }));
     }
 
     private static MetadataReply accepted(MetadataReply reply) {

@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -64,7 +63,7 @@ public final class TransactionGate {
     private final RequestTimer timer;
     private final Executor executor;
     private final InstantSource clock;
-    private final List<Waiter<?>> waiters = new CopyOnWriteArrayList<>();
+    private final Set<Waiter<?>> waiters = ConcurrentHashMap.newKeySet();
     /**
      * For each writer, a future that completes when its latest batch has been admitted. Later batches wait for it,
      * which preserves their order.

@@ -57,6 +57,8 @@ public final class MemoryPartition implements LocalPartition {
 
     public long highWatermark;
     long logStart;
+    /** Trims are acknowledged when this completes. */
+    CompletableFuture<Void> trimsCommit = CompletableFuture.completedFuture(null);
 
     MemoryPartition(PartitionId id) {
         this.id = id;
@@ -189,7 +191,7 @@ public final class MemoryPartition implements LocalPartition {
             return CompletableFuture.completedFuture(new AppendResult.Refused(notLeader()));
         }
         logStart = Math.max(logStart, offset);
-        return CompletableFuture.completedFuture(new AppendResult.Appended(logStart, false, logStart));
+        return trimsCommit.thenApply(committed -> new AppendResult.Appended(logStart, false, logStart));
     }
 
     @Override

@@ -23,7 +23,7 @@
 
 - subject: lists in a request
   kafka: accepts a million entries in each list, and answers every repetition of a group, a config resource, a transactional id or a partition's offset or producers
-  raftlog: closes the connection above 100,000 entries in a request (fewer in one above 1.5 MB, but at least 10,000) or 32,768 in one list, and if a response would exceed a sixteenth of the heap. It answers only the first few repetitions, and describes the configs of at most 2,000 groups at a time
+  raftlog: closes the connection above 100,000 entries in a request (fewer in one above 1.5 MB, but at least 10,000) or 32,768 in one list, and if a response would exceed a sixteenth of the heap. It answers only the first few repetitions, describes the configs of at most 2,000 groups at a time, and creates at most 100 topics for one `Metadata` request. It also closes the connection if invalid UTF-8 makes a string longer than 32,767 bytes
   reason: a small request must not exhaust the heap ([design](design/budgets.md#requests-that-have-arrived))
 
 - subject: regular expressions
@@ -121,7 +121,7 @@
 
 - subject: a partition that appears twice in one `Produce` request
   kafka: appends the last batch, drops the other, and reports success
-  raftlog: appends both batches, and returns a result for each
+  raftlog: appends both batches, and returns a result for each; after 32 repetitions in a request, `INVALID_REQUEST`
   reason: acknowledged data must never be lost
 
 - subject: leader epochs

@@ -24,6 +24,9 @@ final class BulkRequest {
     /** A request and its entries take at most this much, like the largest request that is allowed by default. */
     private static final long MAX_BYTES = 32 << 20;
 
+    /** An entry that is answered with all settings of a topic or group counts as this many. */
+    private static final int SETTINGS_WEIGHT = 16;
+
     private final RequestContext context;
     private final Frame frame;
     private final int entriesEstimate;
@@ -51,17 +54,26 @@ final class BulkRequest {
         };
     }
 
+    /** The number of entries that a parsed request is charged for. */
+    static int chargedEntries(ApiKeys key, int entries) {
+        return key == ApiKeys.DESCRIBE_CONFIGS || key == ApiKeys.CREATE_TOPICS ? SETTINGS_WEIGHT * entries : entries;
+    }
+
     /**
      * Starts the request. The frame's memory must not be released before the result completes.
      *
      * @param onUnreadable receives the reason if the request cannot be parsed; the reply then closes the connection
      */
     CompletableFuture<Reply> start(KafkaApis apis, AppendOrder order, Consumer<String> onUnreadable) {
-        long baseBytes = frame.memory().bytes();
+        return start(apis, order, onUnreadable, frame.memory().bytes(), entriesEstimate);
+    }
+
+    private CompletableFuture<Reply> start(
+            KafkaApis apis, AppendOrder order, Consumer<String> onUnreadable, long baseBytes, int entries) {
         // The entries of a very large request may add an eighth, which suffices for the partitions of a produce
         // request.
         int maxEntries = ListEntries.within(Math.max(MAX_BYTES - baseBytes, baseBytes / 8));
-        long bytes = baseBytes + ListEntries.bytes(Math.min(entriesEstimate, maxEntries) - ListEntries.FREE);
+        long bytes = baseBytes + ListEntries.bytes(Math.min(entries, maxEntries) - ListEntries.FREE);
         var reserved = new CompletableFuture<Void>();
         if (frame.memory().reserve(bytes, bytes, () -> reserved.complete(null))) {
             reserved.complete(null);
@@ -77,7 +89,11 @@ final class BulkRequest {
                         onUnreadable.accept(String.valueOf(e.getMessage()));
                         return CompletableFuture.completedFuture(Reply.CLOSE);
                     }
-                    frame.memory().resize(baseBytes + ListEntries.bytes(parsed.entries() - ListEntries.FREE));
+                    int charged = Math.min(maxEntries, chargedEntries(context.header.apiKey(), parsed.entries()));
+                    if (charged > entries) {
+                        return start(apis, order, onUnreadable, baseBytes, charged);
+                    }
+                    frame.memory().resize(baseBytes + ListEntries.bytes(charged - ListEntries.FREE));
                     return handle(apis, new KafkaRequest(context, parsed.body(), order));
                 }))
                 .thenCompose(reply -> reply);

@@ -9,6 +9,7 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -133,7 +134,8 @@ final class ConfigRequests {
 
     private CompletableFuture<DescribeConfigsResult> describe(
             DescribeConfigsResource resource, DescribeConfigsRequestData request) {
-        Set<String> keys = resource.configurationKeys() == null ? Set.of() : Set.copyOf(resource.configurationKeys());
+        Set<String> keys =
+                resource.configurationKeys() == null ? Set.of() : new HashSet<>(resource.configurationKeys());
         return ApiResults.attempt(
                 () -> ofType(resource.resourceType())
                         .describe(resource.resourceName())

@@ -15,6 +15,9 @@ import java.util.function.Predicate;
 final class Duplicates {
     static final int MAX_REPETITIONS = 3;
 
+    /** The limit for partitions, whose entries are small. Each repetition would still start work of its own. */
+    static final int MAX_REPEATED_PARTITIONS = 32;
+
     private Duplicates() {}
 
     static <T, K> Set<K> of(Collection<T> entries, Function<T, K> key) {
@@ -43,8 +46,8 @@ final class Duplicates {
     }
 
     /** Creates a stateful filter that accepts each new key, and this many repetitions of all keys together. */
-    static Predicate<String> limiter(int maxRepetitions) {
-        Set<String> seen = new HashSet<>();
+    static <K extends Comparable<K>> Predicate<K> limiter(int maxRepetitions) {
+        Set<K> seen = new HashSet<>();
         AtomicInteger repetitions = new AtomicInteger();
         return key -> seen.add(key) || repetitions.incrementAndGet() <= maxRepetitions;
     }

@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.protocol.Names;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +25,19 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class FetchSession implements FetchSessions.Lookup {
-    /** Identifies a partition as the client does: by topic id or, in older versions, by topic name. */
-    private record Key(String topic, Uuid topicId, int partition) {}
+    /**
+     * Identifies a partition as the client does: by topic id or, in older versions, by topic name. Without an order,
+     * keys with equal hash codes would take quadratic time, under the lock that all fetches need.
+     */
+    private record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
+        private static final Comparator<Key> ORDER =
+                Comparator.comparing(Key::topic).thenComparing(Key::topicId).thenComparingInt(Key::partition);
+
+        @Override
+        public int compareTo(Key other) {
+            return ORDER.compare(this, other);
+        }
+    }
 
     private record Offsets(long highWatermark, long lastStableOffset, long logStartOffset) {}
 

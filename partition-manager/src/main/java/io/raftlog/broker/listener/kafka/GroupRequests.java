@@ -71,8 +71,6 @@ final class GroupRequests {
     private static final Set<Errors> CREATED =
             Set.of(Errors.NONE, Errors.TOPIC_ALREADY_EXISTS, Errors.REQUEST_TIMED_OUT);
 
-    private static final int MAX_REPEATED_OFFSETS = 32;
-
     private final KafkaBackend backend;
     private final KafkaGroups groups;
     private final TopicRequests topics;
@@ -237,7 +235,7 @@ final class GroupRequests {
 
     /** An offset may have 4 KiB of metadata, which is a thousand times the size of its entry in the request. */
     private static void limitRepetitions(OffsetFetchRequestGroup group) {
-        Predicate<String> isKept = Duplicates.limiter(MAX_REPEATED_OFFSETS);
+        Predicate<String> isKept = Duplicates.limiter(Duplicates.MAX_REPEATED_PARTITIONS);
         for (OffsetFetchRequestTopics topic :
                 Objects.requireNonNullElse(group.topics(), List.<OffsetFetchRequestTopics>of())) {
             // An invalid name has no offsets, and may be too long to copy for each partition.

@@ -207,7 +207,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         try {
             RequestParser.Parsed parsed = RequestParser.parse(context, frame.bytes(), maxInline);
             entries = parsed.entries();
-            if (entries <= maxInline && tryCount(frame, entries)) {
+            if (entries <= maxInline && tryCount(frame, BulkRequest.chargedEntries(context.header.apiKey(), entries))) {
                 return new Received(context, new KafkaRequest(context, parsed.body(), order), null, frame);
             }
         } catch (RequestParser.TooManyEntriesException e) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
@@ -159,21 +160,25 @@ final class OffsetRequests {
     private CompletableFuture<OffsetForLeaderEpochResponseData> epochs(OffsetForLeaderEpochRequestData request) {
         var response = new OffsetForLeaderEpochResponseData();
         List<CompletableFuture<?>> found = new ArrayList<>();
+        Predicate<PartitionId> isKept = Duplicates.limiter(Duplicates.MAX_REPEATED_PARTITIONS);
         request.topics().forEach(topic -> {
             var results = new OffsetForLeaderTopicResult().setTopic(topic.topic());
             response.topics().add(results);
             for (OffsetForLeaderPartition requested : topic.partitions()) {
                 var result = new EpochEndOffset().setPartition(requested.partition());
                 results.partitions().add(result);
-                found.add(epoch(topic.topic(), requested, result));
+                found.add(epoch(topic.topic(), requested, isKept, result));
             }
         });
         return Futures.all(found).thenApply(done -> response);
     }
 
-    private CompletableFuture<?> epoch(String topic, OffsetForLeaderPartition requested, EpochEndOffset response) {
+    private CompletableFuture<?> epoch(
+            String topic, OffsetForLeaderPartition requested, Predicate<PartitionId> isKept, EpochEndOffset response) {
         Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, requested.partition());
-        Errors invalid = check(id, requested.currentLeaderEpoch());
+        Errors invalid = id.isPresent() && !isKept.test(id.get())
+                ? Errors.INVALID_REQUEST
+                : check(id, requested.currentLeaderEpoch());
         if (invalid != Errors.NONE) {
             response.setErrorCode(invalid.code());
             return DONE;

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.CorruptRecordException;
@@ -190,7 +191,8 @@ final class ProduceRequests {
 
     private CompletableFuture<Reply> produce(
             ProduceRequest request, Map<PartitionId, List<Append>> appends, AppendOrder order) {
-        Map<List<?>, TopicProduceResponse> byTopic = new LinkedHashMap<>();
+        Map<Comparable<?>, TopicProduceResponse> byTopic = new LinkedHashMap<>();
+        Predicate<PartitionId> isKept = Duplicates.limiter(Duplicates.MAX_REPEATED_PARTITIONS);
         List<CompletableFuture<?>> results = new ArrayList<>();
         // The handler would refuse only the transactional batches. Kafka refuses the whole request.
         boolean lacksTransactionalId = request.transactionalId() == null
@@ -203,7 +205,7 @@ final class ProduceRequests {
                         .setIndex(partition.index())
                         .setBaseOffset(-1);
                 byTopic.computeIfAbsent(
-                                List.of(topic.name(), topic.topicId()),
+                                topic.name().isEmpty() ? topic.topicId() : topic.name(),
                                 none -> new TopicProduceResponse()
                                         .setName(topic.name())
                                         .setTopicId(topic.topicId()))
@@ -212,7 +214,7 @@ final class ProduceRequests {
                 if (lacksTransactionalId) {
                     response.setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
                 } else {
-                    results.add(collect(topic, partition, request, response, appends));
+                    results.add(collect(topic, partition, request, response, isKept, appends));
                 }
             }
         }
@@ -266,6 +268,7 @@ final class ProduceRequests {
             PartitionProduceData partition,
             ProduceRequest request,
             PartitionProduceResponse response,
+            Predicate<PartitionId> isKept,
             Map<PartitionId, List<Append>> appends) {
         short version = request.version();
         Optional<PartitionId> id = backend.partition(topic.name(), topic.topicId(), partition.index());
@@ -274,6 +277,11 @@ final class ProduceRequests {
                     ? backend.unknown(topic.topicId(), version >= HAS_TOPIC_ID)
                     : Errors.INVALID_REQUIRED_ACKS;
             response.setErrorCode(error.code());
+            return CompletableFuture.completedFuture(null);
+        }
+        if (!isKept.test(id.get())) {
+            response.setErrorCode(Errors.INVALID_REQUEST.code())
+                    .setErrorMessage(version >= HAS_MESSAGE ? "the request repeats too many partitions" : null);
             return CompletableFuture.completedFuture(null);
         }
         Optional<ApiException> malformed = malformed(partition, version);

@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.protocol.Names;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -7,6 +8,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +73,19 @@ final class RequestParser extends ByteBufferAccessor {
     public int readUnsignedVarint() {
         lastLength = super.readUnsignedVarint();
         return lastLength;
+    }
+
+    /**
+     * Refuses a string that no response and no record could hold. Each invalid byte of UTF-8 is decoded to a character
+     * of three bytes, and one such id in the node's state would make every listing of that state fail.
+     */
+    @Override
+    public String readString(int length) {
+        String text = super.readString(length);
+        if (length > Names.MAX_ID_BYTES / 3 && Utils.utf8Length(text) > Names.MAX_ID_BYTES) {
+            throw new IllegalArgumentException("a string of " + length + " bytes is not UTF-8");
+        }
+        return text;
     }
 
     @Override

@@ -3,10 +3,8 @@ package io.raftlog.broker.listener.kafka;
 import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.transaction.TransactionalProducer;
-import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,12 +99,9 @@ final class TransactionRequests {
             InitProducerIdRequestData request, short version) {
         String id = request.transactionalId();
         var response = new InitProducerIdResponseData().setProducerEpoch(RecordBatch.NO_PRODUCER_EPOCH);
-        // Also check the id's length: invalid UTF-8 expands when it is decoded, so the id may not fit into a response.
         if ((request.producerId() == RecordBatch.NO_PRODUCER_ID)
                         != (request.producerEpoch() == RecordBatch.NO_PRODUCER_EPOCH)
-                || (id != null
-                        && (id.isEmpty()
-                                || Names.checkId("transactional id", id).isPresent()))) {
+                || (id != null && id.isEmpty())) {
             return CompletableFuture.completedFuture(response.setErrorCode(Errors.INVALID_REQUEST.code()));
         }
         if (id == null) {
@@ -224,7 +219,7 @@ final class TransactionRequests {
      */
     private CompletableFuture<WriteTxnMarkersResponseData> writeMarkers(WriteTxnMarkersRequestData request) {
         var response = new WriteTxnMarkersResponseData();
-        List<CompletableFuture<Void>> written = new ArrayList<>();
+        List<Supplier<CompletableFuture<WritableTxnMarkerPartitionResult>>> aborts = new ArrayList<>();
         for (WritableTxnMarker marker : request.markers()) {
             var result = new WritableTxnMarkerResult().setProducerId(marker.producerId());
             response.markers().add(result);
@@ -234,12 +229,12 @@ final class TransactionRequests {
                 for (int partition : topic.partitionIndexes()) {
                     var partitionResult = new WritableTxnMarkerPartitionResult().setPartitionIndex(partition);
                     topicResult.partitions().add(partitionResult);
-                    written.add(abort(marker, partition(topic.name(), partition))
-                            .thenAccept(error -> partitionResult.setErrorCode(error.code())));
+                    aborts.add(() -> abort(marker, partition(topic.name(), partition))
+                            .thenApply(error -> partitionResult.setErrorCode(error.code())));
                 }
             }
         }
-        return Futures.all(written).thenApply(done -> response);
+        return ApiResults.forEach(aborts, Supplier::get).thenApply(done -> response);
     }
 
     private CompletableFuture<Errors> abort(WritableTxnMarker marker, Optional<PartitionId> partition) {

@@ -7,6 +7,7 @@ import io.raftlog.broker.listener.kafka.RequestParser.TooManyEntriesException;
 import io.raftlog.broker.runtime.ListEntries;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -59,6 +60,24 @@ class RequestParserTest {
 
         assertThatThrownBy(() -> RequestParser.parse(context(ApiKeys.METADATA, (short) 1), body, ListEntries.MAX))
                 .isInstanceOf(TooManyEntriesException.class);
+    }
+
+    @Test
+    void aStringThatWouldNotFitIntoAResponseIsRefused() {
+        int longest = Short.MAX_VALUE / 3;
+
+        assertThat(parseTopicName('a', Short.MAX_VALUE).entries()).isOne();
+        assertThat(parseTopicName(0xff, longest).entries()).isOne();
+        assertThatThrownBy(() -> parseTopicName(0xff, longest + 1)).hasMessageContaining("not UTF-8");
+    }
+
+    private static RequestParser.Parsed parseTopicName(int filler, int length) {
+        byte[] body = new byte[Integer.BYTES + Short.BYTES + length];
+        Arrays.fill(body, (byte) filler);
+        return RequestParser.parse(
+                context(ApiKeys.METADATA, (short) 1),
+                ByteBuffer.wrap(body).putInt(1).putShort((short) length).rewind(),
+                1);
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
@@ -75,6 +76,18 @@ class TopicCreationTest {
                 .map(this::await)
                 .containsExactly(Errors.NONE, Errors.TOPIC_ALREADY_EXISTS, Errors.TOPIC_ALREADY_EXISTS);
         assertThat(node.proposed).filteredOn(Command::hasCreateTopic).hasSize(1);
+    }
+
+    @Test
+    void aRequestCreatesALimitedNumberOfTopicsAndItsRepetitionTheRest() {
+        List<String> names =
+                IntStream.range(0, 150).mapToObj(number -> "auto" + number).toList();
+
+        creation.createMissing(CALLER, names);
+        assertThat(node.metadata.image().topics()).hasSize(100);
+
+        creation.createMissing(CALLER, names);
+        assertThat(node.metadata.image().topics()).hasSize(150);
     }
 
     @Test
