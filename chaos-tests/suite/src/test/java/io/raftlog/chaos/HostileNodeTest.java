@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.raftlog.broker.storage.OpenFileLimit;
+import com.sun.management.UnixOperatingSystemMXBean;
 import io.raftlog.fault.hostile.Attack;
 import io.raftlog.fault.hostile.Victim;
 import io.raftlog.fault.system.DutyCycle;
@@ -17,6 +17,7 @@ import io.raftlog.verify.nodelog.LogRecord;
 import io.raftlog.verify.nodelog.NodeLogChecker;
 import io.raftlog.verify.nodelog.NodeLogFiles;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -178,7 +179,8 @@ class HostileNodeTest {
     @LongRunning("thousands of connections")
     @Test
     void thousandsOfClientsAreAllServed() throws IOException {
-        assumeTrue(OpenFileLimit.now().sockets() > 4_096, "needs ulimit -n above 16,384");
+        var system = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+        assumeTrue(system.getMaxFileDescriptorCount() > 17_000, "needs ulimit -n above 17,000");
 
         assertThat(node().endure(Attack.MANY_CLIENTS)).hasSize(Attack.CLIENTS);
     }
