@@ -77,7 +77,16 @@ public record ElectionTrigger(RaftServer server) {
     }
 
     public boolean startElection(UUID groupId) throws IOException {
-        return CANDIDATE.startElection(division(groupId));
+        RaftServer.Division division = division(groupId);
+        try {
+            return CANDIDATE.startElection(division);
+        } catch (IllegalStateException e) {
+            if (division.getInfo().isAlive()) {
+                throw e;
+            }
+            LOG.debug("group {} was removed while it wrote its vote", groupId, e);
+            return false;
+        }
     }
 
     /** Starts a pre-vote if no leader is known, and returns whether it was started. */

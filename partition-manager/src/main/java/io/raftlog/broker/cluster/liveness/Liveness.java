@@ -14,10 +14,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -33,6 +33,7 @@ import org.slf4j.LoggerFactory;
 public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(100);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
     /** Elections start on several threads, because each start blocks until the vote is on disk. */
     private static final int ELECTION_THREADS = 4;
 
@@ -53,8 +54,16 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private final FailureDetector detector;
     private final PauseAwareClock clock;
     private final ScheduledThreadPoolExecutor thread;
-    private final ExecutorService elections =
-            Executors.newFixedThreadPool(ELECTION_THREADS, DaemonThreads.named("raftlog-elections"));
+    /** Discards the elections that a last pre-vote submits after {@link #close}. */
+    private final ThreadPoolExecutor elections = new ThreadPoolExecutor(
+            ELECTION_THREADS,
+            ELECTION_THREADS,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            DaemonThreads.named("raftlog-elections"),
+            new ThreadPoolExecutor.DiscardPolicy());
+
     private volatile List<PeerHealth> peers = List.of();
     private volatile Set<Integer> suspects = Set.of();
     /** The last heartbeat of each node. */
@@ -182,12 +191,21 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         });
     }
 
-    /** Stops monitoring. No election is started after this call. */
+    /** Stops monitoring, and waits for the elections that are starting. No election is started after this call. */
     @Override
     public void close() {
         thread.shutdownNow();
-        elections.shutdownNow();
+        // An interrupt would abort the write of a vote file, and Ratis would still rename it into place.
+        elections.shutdown();
+        elections.getQueue().clear();
         links.close();
+        try {
+            if (!elections.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                LOG.warn("an election is still starting after {} s", CLOSE_TIMEOUT.toSeconds());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private void tick() {
