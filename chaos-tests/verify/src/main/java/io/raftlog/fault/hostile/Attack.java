@@ -230,8 +230,8 @@ public enum Attack {
         }
     }
 
-    private static byte[] produce(Target target, MemoryRecords... batches) {
-        return KafkaFrames.produce(target.topic(), target.partition(), batches);
+    private static byte[] produce(Target target, MemoryRecords batch) {
+        return KafkaFrames.produce(target.topic(), target.partition(), batch);
     }
 
     private static void forgedBatches(Target target, Attacker attacker, Random random) throws IOException {
@@ -406,21 +406,26 @@ public enum Attack {
             join.protocols().add(new JoinGroupRequestProtocol().setName("any").setMetadata(new byte[1_000_000]));
             return KafkaFrames.request(join, 3);
         });
+        // A refusal of acks=0 only closes its connection, so one connection of each round has a single producer.
         untilRefused(
                 target,
                 attacker,
                 ApiKeys.PRODUCE,
-                100,
-                request -> produce(
-                        target,
-                        IntStream.range(0, 10_000)
-                                .mapToObj(id -> MemoryRecords.withIdempotentRecords(
-                                        Compression.NONE,
-                                        1_000_000L * (request + 1) + id,
-                                        (short) 0,
-                                        0,
-                                        new SimpleRecord(new byte[0])))
-                                .toArray(MemoryRecords[]::new)));
+                120,
+                connection -> newProducers(
+                        target, 1_000_000L * (connection + 1), connection % CONCURRENCY == 0 ? 1 : 10_000));
+    }
+
+    /** Returns one request for each producer. Only the last gets a response. */
+    private static byte[] newProducers(Target target, long firstId, int count) {
+        var record = new SimpleRecord(new byte[0]);
+        return repeated(
+                count,
+                i -> KafkaFrames.produce(
+                        target.topic(),
+                        target.partition(),
+                        MemoryRecords.withIdempotentRecords(Compression.NONE, firstId + i, (short) 0, 0, record),
+                        i == count - 1 ? -1 : 0));
     }
 
     /** Sends requests, several at a time, until one is refused for a limit. */

@@ -1,7 +1,7 @@
 package io.raftlog.fault.hostile;
 
 import java.nio.ByteBuffer;
-import java.util.stream.Stream;
+import java.util.List;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -50,17 +50,18 @@ public final class KafkaFrames {
                 response, new RequestHeader(ApiKeys.forId(header.getShort()), header.getShort(), "", CORRELATION_ID));
     }
 
-    /** Returns a Produce request with its length prefix. */
-    public static byte[] produce(String topic, int partition, MemoryRecords... batches) {
-        var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs((int) Victim.TIMEOUT.toMillis());
+    /** Returns a Produce request with {@code acks=all}, and its length prefix. */
+    public static byte[] produce(String topic, int partition, MemoryRecords batch) {
+        return produce(topic, partition, batch, -1);
+    }
+
+    static byte[] produce(String topic, int partition, MemoryRecords batch, int acks) {
+        var request = new ProduceRequestData().setAcks((short) acks).setTimeoutMs((int) Victim.TIMEOUT.toMillis());
         request.topicData()
                 .add(new TopicProduceData()
                         .setName(topic)
-                        .setPartitionData(Stream.of(batches)
-                                .map(batch -> new PartitionProduceData()
-                                        .setIndex(partition)
-                                        .setRecords(batch))
-                                .toList()));
+                        .setPartitionData(List.of(
+                                new PartitionProduceData().setIndex(partition).setRecords(batch))));
         return request(request, PRODUCE_VERSION);
     }
 }
