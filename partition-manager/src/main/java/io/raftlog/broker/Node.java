@@ -1,6 +1,8 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.api.ConfigCapacity;
 import io.raftlog.broker.cluster.leadership.LeadershipHandover;
+import io.raftlog.broker.config.GroupLimits;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.group.hosted.HostedGroups;
@@ -11,6 +13,7 @@ import io.raftlog.broker.listener.http.HttpListener;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.LogMaintenance;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.FailStop;
 import java.time.Duration;
@@ -164,12 +167,29 @@ public final class Node implements AutoCloseable {
         Consensus consensus = Consensus.start(context, storage, coordinator);
         LogMaintenance logs = resources.add(new LogMaintenance(
                 config, context.images(), storage.replicas(), context.clock(), consensus.reports()::report));
+        storage.state().watchPeers(consensus.liveness()::producerLimit);
+        measureHeap(context, consensus, coordinator);
         Recovery recovery = Recovery.start(context, storage, consensus);
         Serving serving = Serving.start(context, storage, consensus, logs, coordinator, recovery);
         BackgroundTasks tasks = resources.add(new BackgroundTasks(context, storage, consensus, serving, logs));
         var handover =
                 new LeadershipHandover(consensus.groups(), config.timing().election(), consensus.liveness()::mayLead);
         return new Node(config, context.monitoring(), serving, handover, tasks, recovery, storage.halts(), resources);
+    }
+
+    private static void measureHeap(NodeContext node, Consensus consensus, HostedGroups coordinator) {
+        GroupLimits groups = node.config().timing().groups().limits();
+        node.measure(HeapShare.GROUPS, groups.maxGroupBytes(), coordinator::groupBytes);
+        node.measure(HeapShare.OFFSETS, groups.maxOffsetBytes(), coordinator::offsetBytes);
+        node.measure(
+                HeapShare.TRANSACTIONS,
+                node.config().transactions().maxBytes(),
+                () -> node.images().transactions().bytes()
+                        + node.images().transactions().partitionBytes());
+        node.measure(
+                HeapShare.CONFIGS, () -> ConfigCapacity.usedBytes(node.images().latest()));
+        node.measure(HeapShare.REPLICAS, consensus.host()::replicaHeapBytes);
+        node.measure(HeapShare.UNREPLICATED, consensus.host()::unreplicatedBytes);
     }
 
     private void startTasks() {

@@ -3,16 +3,19 @@ package io.raftlog.broker;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.metrics.BudgetMetrics;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.broker.storage.OpenFileLimit;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.raft.PeerPort;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /**
  * The objects that all layers of a node share.
@@ -56,6 +59,16 @@ record NodeContext(
                 new CompletableFuture<>(),
                 monitoring,
                 resources);
+    }
+
+    /** Shows the use of a share of the heap in the metrics. {@code usedBytes} must be thread-safe, and must not block. */
+    void measure(HeapShare share, LongSupplier usedBytes) {
+        measure(share, share.bytes(), usedBytes);
+    }
+
+    /** Like {@link #measure(HeapShare, LongSupplier)}, for a share that a setting can override. */
+    void measure(HeapShare share, long limitBytes, LongSupplier usedBytes) {
+        monitoring.ifPresent(port -> BudgetMetrics.register(share, limitBytes, usedBytes, port.metrics()));
     }
 
     NodeMeter meter() {

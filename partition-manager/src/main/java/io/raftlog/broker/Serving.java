@@ -47,6 +47,7 @@ import io.raftlog.broker.transaction.TransactionCoordinator;
 import io.raftlog.broker.transaction.TransactionExpiration;
 import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.broker.transaction.TransactionMarkers;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.format.Format;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
@@ -54,6 +55,7 @@ import io.raftlog.partition.LocalPartition;
 import io.raftlog.raft.PeerPort;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -130,10 +132,16 @@ record Serving(
                 transactionGate);
         Handlers handlers = handlers(node, storage, consensus, logs, recovery, shared);
         Map<String, NodeAddress> kafkaAddresses = new LinkedHashMap<>();
+        List<KafkaListener> kafka = new ArrayList<>();
         for (NodeConfig.Listener each :
                 config.kafka().map(NodeConfig.KafkaListenerConfig::listeners).orElse(List.of())) {
-            kafkaAddresses.put(each.name(), startKafka(each, node, consensus, handlers, shared));
+            KafkaListener listener = startKafka(each, node, consensus, handlers, shared);
+            kafka.add(listener);
+            kafkaAddresses.put(each.name(), each.advertised().orElse(listener.address()));
         }
+        node.measure(
+                HeapShare.FETCH_SESSIONS,
+                () -> kafka.stream().mapToLong(KafkaListener::fetchSessionBytes).sum());
         NodeAddress bound = node.resources()
                 .add(Listeners.clients(config, shared.api(), handlers, threads, node.budgets()))
                 .address();
@@ -172,7 +180,8 @@ record Serving(
                         consensus.freshness().ownVersion(),
                         leaderships(storage.replicas()),
                         kafkaAddresses,
-                        Format.NEWEST_LEVEL));
+                        Format.NEWEST_LEVEL,
+                        storage.state().ownProducerLimit()));
         node.resources().add(consensus.quorum().serve());
         node.resources().add(RaftPortLinks.servePreVotes(port, consensus.liveness()::handlePreVote));
         node.resources().add(port.serveStreams(HeartbeatSender.METHOD, heartbeats));
@@ -206,11 +215,13 @@ record Serving(
         long requestBytes = node.budgets().requests().capacity();
         // Producers get BUSY before the requests' memory is exhausted, which would pause their whole connection.
         var inFlight = new InFlightLimit(requestBytes - requestBytes / 4);
+        var validation = new BatchValidation(threads.codecs(), threads.bulk(), HeapShare.RECOMPRESSION.bytes());
+        node.measure(HeapShare.RECOMPRESSION, validation::growthBytes);
         var produce = new ProduceHandler(
                 routing,
                 inFlight,
                 storage.space()::refusal,
-                new BatchValidation(threads.codecs(), threads.bulk(), requestBytes / 2),
+                validation,
                 new PendingAppends(
                         routing, shared.leaders(), inFlight, LEADER_WAIT_TIMEOUT, threads.timer(), threads.requests()),
                 shared.transactionGate()::number,
@@ -285,8 +296,7 @@ record Serving(
                 new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, clock));
     }
 
-    /** Starts a Kafka listener and returns its advertised address. */
-    private static NodeAddress startKafka(
+    private static KafkaListener startKafka(
             NodeConfig.Listener settings, NodeContext node, Consensus consensus, Handlers handlers, Shared shared)
             throws NodeStartException {
         NodeThreads threads = node.threads();
@@ -311,7 +321,7 @@ record Serving(
                 node.resources().add(Listeners.kafka(settings.listen(), node.clock(), node.budgets(), backend));
         address.complete(settings.advertised().orElse(listener.address()));
         LOG.info("node {} serves Kafka clients at {}", node.config().nodeId(), address.join());
-        return address.join();
+        return listener;
     }
 
     /**

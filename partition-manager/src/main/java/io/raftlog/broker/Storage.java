@@ -10,11 +10,15 @@ import io.raftlog.broker.storage.DiskSpaceGuard;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.NativeCodecs;
+import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.broker.storage.OpenReplicas;
-import io.raftlog.broker.storage.ProducerCapacity;
+import io.raftlog.broker.storage.ReplicaStateLimits;
 import io.raftlog.broker.storage.SeedReceiver;
 import io.raftlog.broker.storage.SeedSender;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.log.LogSettings;
+import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.raft.FailStop;
@@ -37,7 +41,8 @@ record Storage(
         HaltHistory halts,
         FailStop failStop,
         DiskSpaceGuard space,
-        OpenReplicas replicas) {
+        OpenReplicas replicas,
+        ReplicaStateLimits state) {
     private static final int INDEX_INTERVAL_BYTES = 4 << 10;
     private static final int MAX_SEED_DOWNLOADS = 2;
 
@@ -55,18 +60,25 @@ record Storage(
         ExecutorService downloads =
                 Executors.newFixedThreadPool(MAX_SEED_DOWNLOADS, DaemonThreads.numbered("raftlog-seeds"));
         node.resources().add(downloads::shutdown);
-        var producers = new ProducerCapacity(
-                config.limits().producersPerPartition(), Runtime.getRuntime().maxMemory());
+        var files = new FileCache(OpenFileLimit.now().sealedSegments());
+        var state = new ReplicaStateLimits(
+                config.limits().producersPerPartition(),
+                config.maintenance().producerIdExpiration(),
+                Runtime.getRuntime().maxMemory());
         OpenReplicas replicas = new OpenReplicas(
                 directory,
-                new PartitionReplica.Settings(config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, producers::limit),
+                new PartitionReplica.Settings(
+                        new LogSettings(config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, files),
+                        state::producerLimit),
                 node.threads().commits(),
                 new PartitionReplica.Seeds(
                         new SeedReceiver(node.peerPort(), SeedSender.PARTITIONS), space::spare, downloads),
                 node.meter());
         node.resources()
-                .add(new PeriodicTask("producers", () -> producers.update(replicas)))
+                .add(new PeriodicTask("replica-state", () -> state.update(replicas)))
                 .wake();
-        return new Storage(directory, generation, halts, halting.apply(halts.notes()), space, replicas);
+        node.measure(HeapShare.PRODUCERS, state::producerBytes);
+        node.measure(HeapShare.SEGMENTS, () -> ReplicaStateLimits.segmentBytes(replicas));
+        return new Storage(directory, generation, halts, halting.apply(halts.notes()), space, replicas, state);
     }
 }

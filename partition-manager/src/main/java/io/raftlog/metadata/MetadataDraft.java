@@ -5,6 +5,7 @@ import io.raftlog.protocol.Refusal;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -16,8 +17,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  * <p>An instance is used for a single command.
  */
 final class MetadataDraft {
+    /** The number of deleted topics whose ids are kept. All replicas must agree on it. */
+    static final int MAX_DELETED_TOPICS = 16_384;
+
     private final MetadataImage before;
     private final NavigableMap<Integer, RegisteredNode> nodes;
     private final SortedMap<String, RegisteredTopic> topics;
-    /** Immutable, and copied only by a deletion, because it grows with every topic that was ever deleted. */
+    /** Immutable, and copied only by a deletion, because it may be large. */
     private Set<UUID> deletedTopics;
     /** The replicas of all topics, computed lazily because most commands do not need them. */
     private @Nullable Map<PartitionId, List<Integer>> replicas;
@@ -148,11 +150,15 @@ final class MetadataDraft {
         change(it -> it.addBlank(larger, topic.partitions().size()));
     }
 
-    /** Deletes a topic. Its id is never used again. */
+    /** Deletes a topic. Its id may displace that of the earliest deletion. */
     void delete(RegisteredTopic topic) {
         topics.remove(topic.name());
-        deletedTopics =
-                Stream.concat(deletedTopics.stream(), Stream.of(topic.id())).collect(Collectors.toUnmodifiableSet());
+        Set<UUID> latest = new LinkedHashSet<>(deletedTopics);
+        latest.add(topic.id());
+        if (latest.size() > MAX_DELETED_TOPICS) {
+            latest.remove(latest.iterator().next());
+        }
+        deletedTopics = latest;
         replicas = null;
         change(it -> it.forgetTopic(topic.id()));
     }

@@ -54,7 +54,8 @@ public final class MetadataImage {
         this.topics = Collections.unmodifiableSortedMap(new TreeMap<>(topics));
         this.topicsById = topics.values().stream()
                 .collect(Collectors.toUnmodifiableMap(RegisteredTopic::id, Function.identity()));
-        this.deletedTopics = Set.copyOf(deletedTopics);
+        // Consecutive images share this set, so the caller must not change it.
+        this.deletedTopics = Collections.unmodifiableSet(deletedTopics);
         this.groupConfigs = groupConfigs;
         this.nextProducerId = nextProducerId;
     }
@@ -117,8 +118,8 @@ public final class MetadataImage {
     }
 
     /**
-     * The ids of deleted topics. Nodes delete a topic's replicas only if its id is listed here, not merely because the
-     * topic is unknown.
+     * The ids of the most recently deleted topics, in the order of their deletion. Nodes delete a topic's replicas only
+     * if its id is listed here, not merely because the topic is unknown.
      */
     public Set<UUID> deletedTopics() {
         return deletedTopics;

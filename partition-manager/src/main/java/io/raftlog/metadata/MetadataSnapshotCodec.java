@@ -22,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -55,7 +56,7 @@ final class MetadataSnapshotCodec {
                 .setMembership(encode(image.membership()));
         image.nodes().values().forEach(node -> builder.addNodes(encode(node)));
         image.topics().values().forEach(topic -> builder.addTopics(encode(topic)));
-        image.deletedTopics().stream().sorted().map(ByteStrings::of).forEach(builder::addDeletedTopics);
+        image.deletedTopics().stream().map(ByteStrings::of).forEach(builder::addDeletedTopics);
         image.groupConfigs()
                 .byGroup()
                 .forEach((groupId, configs) -> builder.addGroupConfigs(
@@ -105,7 +106,7 @@ final class MetadataSnapshotCodec {
                         topics,
                         snapshot.getDeletedTopicsList().stream()
                                 .map(ByteStrings::uuid)
-                                .collect(Collectors.toSet()),
+                                .collect(Collectors.toCollection(LinkedHashSet::new)),
                         new GroupConfigs(groupConfigs),
                         snapshot.getNextProducerId()),
                 decodeGroups(snapshot),

@@ -7,12 +7,16 @@ import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.RecordBatch;
 import java.lang.management.ManagementFactory;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -260,6 +264,33 @@ class MetadataStateTest {
 
         assertThat(metadata.state.image().deletedTopics()).containsExactly(first.id());
         assertThat(second.id()).isNotEqualTo(first.id());
+    }
+
+    @Test
+    void theTombstoneOfTheEarliestDeletionIsDroppedAtTheLimitAlsoAfterASnapshot() {
+        // The ids descend, so that their own order cannot pass for the order of deletion.
+        List<UUID> deleted = IntStream.range(0, MetadataDraft.MAX_DELETED_TOPICS)
+                .mapToObj(i -> MetadataFixture.topicId(1_000_000 - i))
+                .toList();
+        UUID orders = metadata.nodes(1).create("orders", 1, 1).id();
+        MetadataImage image = metadata.state.image();
+        var full = new MetadataImage(
+                image.version(),
+                image.level(),
+                image.nodes(),
+                image.membership(),
+                image.topics(),
+                new LinkedHashSet<>(deleted),
+                image.groupConfigs(),
+                1);
+        var snapshot = new MetadataSnapshot(new EntryPosition(1, 1), full, metadata.state.groupLog());
+        var restored = new MetadataState(MetadataSnapshotCodec.decode(MetadataSnapshotCodec.encode(snapshot)));
+
+        restored.apply(Commands.deleteTopic(orders));
+
+        assertThat(List.copyOf(restored.image().deletedTopics()))
+                .isEqualTo(Stream.concat(deleted.stream().skip(1), Stream.of(orders))
+                        .toList());
     }
 
     @Test

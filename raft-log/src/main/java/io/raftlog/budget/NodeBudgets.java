@@ -3,8 +3,8 @@ package io.raftlog.budget;
 import java.util.Map;
 
 /**
- * All budgets of a node, and the one place that sizes them. The Raft port has budgets of its own, so that clients cannot
- * starve the replication that their requests wait for. docs/design/budgets.md explains the numbers.
+ * The pools that the callers of a node share, sized by their {@link HeapShare}. The Raft port has pools of its own, so
+ * that clients cannot starve the replication that their requests wait for.
  *
  * <p>Thread-safe.
  *
@@ -27,10 +27,13 @@ public record NodeBudgets(
     /** The largest frame on the Raft port, in bytes. */
     public static final int MAX_PEER_FRAME_BYTES = 20 << 20;
 
+    /** The heap of a replica without records, in bytes. About 54 KiB were measured. */
+    public static final long IDLE_REPLICA_BYTES = 56 << 10;
+
     // The heap of one slot: its objects and buffers, and what it may hold outside the capacity of the memory pools.
-    private static final long KAFKA_CONNECTION_BYTES = 8 << 10;
-    private static final long GRPC_CONNECTION_BYTES = 32 << 10;
-    private static final long GRPC_CALL_BYTES = 6 << 10;
+    private static final long KAFKA_CONNECTION_BYTES = 6 << 10;
+    private static final long GRPC_CONNECTION_BYTES = 20 << 10;
+    private static final long GRPC_CALL_BYTES = 4 << 10;
     private static final long PEER_CONNECTION_BYTES = 192 << 10;
     private static final long HTTP_CONNECTION_BYTES = 16 << 10;
 
@@ -66,19 +69,30 @@ public record NodeBudgets(
      */
     public static NodeBudgets of(long heap, int sockets, Settings settings) {
         long peers = Math.max(
-                MIN_PEER_CONNECTIONS, min(heap / 32 / PEER_CONNECTION_BYTES, sockets / 8, MAX_PEER_CONNECTIONS));
-        long http =
-                Math.max(MIN_CONNECTIONS, min(heap / 192 / HTTP_CONNECTION_BYTES, sockets / 16, MAX_HTTP_CONNECTIONS));
+                MIN_PEER_CONNECTIONS,
+                min(HeapShare.PEER_CONNECTIONS.bytes(heap) / PEER_CONNECTION_BYTES, sockets / 8, MAX_PEER_CONNECTIONS));
+        long http = Math.max(
+                MIN_CONNECTIONS,
+                min(
+                        HeapShare.HTTP_CONNECTIONS.bytes(heap) / HTTP_CONNECTION_BYTES,
+                        sockets / 16,
+                        MAX_HTTP_CONNECTIONS));
         long clients = sockets - peers - http;
-        long grpc = clientConnections(heap / 16 / GRPC_CONNECTION_BYTES, clients / 4, settings);
-        long kafka = clientConnections(heap / 12 / KAFKA_CONNECTION_BYTES, clients - grpc, settings);
+        long grpc = clientConnections(
+                HeapShare.GRPC_CONNECTIONS.bytes(heap) / GRPC_CONNECTION_BYTES, clients / 4, settings);
+        long kafka = clientConnections(
+                HeapShare.KAFKA_CONNECTIONS.bytes(heap) / KAFKA_CONNECTION_BYTES, clients - grpc, settings);
         return new NodeBudgets(
-                new MemoryPool(settings.requestBytes() > 0 ? settings.requestBytes() : heap / 8),
-                new MemoryPool(settings.responseBytes() > 0 ? settings.responseBytes() : heap / 12),
-                new MemoryPool(heap / 10),
+                new MemoryPool(settings.requestBytes() > 0 ? settings.requestBytes() : HeapShare.REQUESTS.bytes(heap)),
+                new MemoryPool(
+                        settings.responseBytes() > 0 ? settings.responseBytes() : HeapShare.RESPONSES.bytes(heap)),
+                new MemoryPool(HeapShare.PEER_FRAMES.bytes(heap)),
                 slots("connections of Kafka clients", kafka, settings.maxConnectionsPerIp()),
                 slots("connections of the client port", grpc, settings.maxConnectionsPerIp()),
-                slots("calls on the client port", heap / 24 / GRPC_CALL_BYTES, Integer.MAX_VALUE),
+                slots(
+                        "calls on the client port",
+                        HeapShare.GRPC_CALLS.bytes(heap) / GRPC_CALL_BYTES,
+                        Integer.MAX_VALUE),
                 slots("connections of the Raft port", peers, Integer.MAX_VALUE),
                 slots("connections of the HTTP port", http, Integer.MAX_VALUE));
     }
@@ -97,34 +111,16 @@ public record NodeBudgets(
         return new SlotPool(name, Math.toIntExact(limit), limitPerAddress, System::nanoTime);
     }
 
-    /**
-     * The heap that callers can occupy if they exhaust all budgets at once, including the overdraft of each pool.
-     *
-     * @param maxRequestBytes the size of the largest request
-     */
-    public long maxHeapBytes(int maxRequestBytes) {
-        return memoryPools().values().stream().mapToLong(MemoryPool::capacity).sum()
-                + maxRequestBytes
-                + MAX_PEER_FRAME_BYTES
-                + kafkaConnections.limit() * KAFKA_CONNECTION_BYTES
-                + grpcConnections.limit() * GRPC_CONNECTION_BYTES
-                + grpcCalls.limit() * GRPC_CALL_BYTES
-                + peerConnections.limit() * PEER_CONNECTION_BYTES
-                + httpConnections.limit() * HTTP_CONNECTION_BYTES;
+    public Map<HeapShare, MemoryPool> memoryPools() {
+        return Map.of(HeapShare.REQUESTS, requests, HeapShare.RESPONSES, responses, HeapShare.PEER_FRAMES, peerFrames);
     }
 
-    /** The memory pools by their names in the metrics. */
-    public Map<String, MemoryPool> memoryPools() {
-        return Map.of("requests", requests, "responses", responses, "peer_frames", peerFrames);
-    }
-
-    /** The slot pools by their names in the metrics. */
-    public Map<String, SlotPool> slotPools() {
+    public Map<HeapShare, SlotPool> slotPools() {
         return Map.of(
-                "kafka_connections", kafkaConnections,
-                "grpc_connections", grpcConnections,
-                "grpc_calls", grpcCalls,
-                "peer_connections", peerConnections,
-                "http_connections", httpConnections);
+                HeapShare.KAFKA_CONNECTIONS, kafkaConnections,
+                HeapShare.GRPC_CONNECTIONS, grpcConnections,
+                HeapShare.GRPC_CALLS, grpcCalls,
+                HeapShare.PEER_CONNECTIONS, peerConnections,
+                HeapShare.HTTP_CONNECTIONS, httpConnections);
     }
 }

@@ -1,6 +1,7 @@
 package io.raftlog.log;
 
 import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.FileCache.FileGoneException;
 import io.raftlog.record.RecordBatch;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -218,6 +219,10 @@ final class LogReader {
             } catch (SegmentGoneException e) {
                 if (closed.getAsBoolean()) {
                     throw new LogClosedException(directory, e);
+                }
+            } catch (FileGoneException e) {
+                if (snapshot.equals(view.get())) {
+                    throw closed.getAsBoolean() ? new LogClosedException(directory, e) : e;
                 }
             } catch (IOException | RuntimeException e) {
                 if (snapshot.truncations() == view.get().truncations()) {

@@ -4,11 +4,15 @@ import io.raftlog.log.RecoveryReport.TailCut;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
+import io.raftlog.log.disk.FileCache.CachedFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +51,7 @@ final class LogRecovery {
     LogView recover() throws IOException {
         disk.createDirectories(directory);
         finishSwaps();
-        List<String> names = disk.list(directory);
+        Set<String> names = new LinkedHashSet<>(disk.list(directory));
         List<Long> bases = names.stream()
                 .flatMap(name -> SegmentFiles.baseOfLog(name).stream())
                 .sorted()
@@ -98,7 +102,11 @@ final class LogRecovery {
 
     static Segment newSegment(Disk disk, SegmentFiles files, LogSettings settings) throws IOException {
         SegmentIndexes indexes = new SegmentIndexes(files.baseOffset(), settings.indexIntervalBytes());
-        return new Segment(files, disk.create(files.log()), indexes, 0);
+        return new Segment(files, settings.files().add(disk, files.log(), disk.create(files.log())), indexes, 0);
+    }
+
+    private CachedFile open(SegmentFiles files) throws IOException {
+        return settings.files().add(disk, files.log(), disk.open(files.log()));
     }
 
     /** Completes the segment swaps of compaction that a crash interrupted; see {@link SegmentSwap}. */
@@ -137,10 +145,10 @@ final class LogRecovery {
         }
     }
 
-    private void removeLeftovers(List<String> names, List<Long> bases) throws IOException {
+    private void removeLeftovers(Set<String> names, List<Long> bases) throws IOException {
         for (String name : names) {
             boolean orphan = SegmentFiles.baseOfIndex(name)
-                    .filter(base -> !bases.contains(base))
+                    .filter(base -> Collections.binarySearch(bases, base) < 0)
                     .isPresent();
             if (orphan || SegmentFiles.isTemporary(name)) {
                 disk.delete(directory.resolve(name));
@@ -149,8 +157,8 @@ final class LogRecovery {
         }
     }
 
-    private void openSealed(SegmentFiles files, long nextBase, List<String> names) throws IOException {
-        DiskFile file = disk.open(files.log());
+    private void openSealed(SegmentFiles files, long nextBase, Set<String> names) throws IOException {
+        CachedFile file = open(files);
         try {
             int size = sizeOf(file, files.log());
             Optional<SegmentIndexes> loaded =
@@ -160,6 +168,7 @@ final class LogRecovery {
                     && new Segment(files, file, loaded.get(), size).containsMaxTimestamp(size);
             SegmentIndexes indexes = valid ? loaded.get() : rebuild(file, files, size, nextBase);
             segments.add(new Segment(files, file, indexes, size));
+            file.unpin();
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;
@@ -212,8 +221,8 @@ final class LogRecovery {
     /** The part of a segment that is known to be durable, with its indexes. */
     private record DurablePrefix(SegmentIndexes indexes, int bytes, long endOffset) {}
 
-    private void openLast(SegmentFiles files, List<String> names) throws IOException {
-        DiskFile file = disk.open(files.log());
+    private void openLast(SegmentFiles files, Set<String> names) throws IOException {
+        CachedFile file = open(files);
         try {
             int size = sizeOf(file, files.log());
             Optional<DurablePrefix> durable = durablePrefix(file, files, size, names);
@@ -249,7 +258,7 @@ final class LogRecovery {
     /**
      * The durable prefix of the segment. Empty if the indexes do not locate its end; the whole segment is then scanned.
      */
-    private Optional<DurablePrefix> durablePrefix(DiskFile file, SegmentFiles files, int size, List<String> names)
+    private Optional<DurablePrefix> durablePrefix(CachedFile file, SegmentFiles files, int size, Set<String> names)
             throws IOException {
         if (durableBelow <= files.baseOffset()) {
             return Optional.empty();

@@ -1,14 +1,22 @@
 package io.raftlog.log;
 
+import io.raftlog.log.disk.FileCache;
+
 /**
- * The segment size and index density of a partition log.
+ * The segment size, index density and file cache of a partition log.
  *
- * <p>Immutable.
+ * <p>Thread-safe.
  *
  * @param segmentBytes an append that would make the active segment larger than this starts a new one
  * @param indexIntervalBytes bytes of log between two index entries
+ * @param files holds the open files of sealed segments; shared by all logs of a node
  */
-public record LogSettings(int segmentBytes, int indexIntervalBytes) {
+public record LogSettings(int segmentBytes, int indexIntervalBytes, FileCache files) {
+    /** Creates settings for a log that keeps all its files open. */
+    public LogSettings(int segmentBytes, int indexIntervalBytes) {
+        this(segmentBytes, indexIntervalBytes, new FileCache(Integer.MAX_VALUE));
+    }
+
     public LogSettings {
         if (segmentBytes <= 0 || indexIntervalBytes <= 0) {
             throw new IllegalArgumentException("segmentBytes " + segmentBytes + " and indexIntervalBytes "

@@ -109,6 +109,10 @@ final class OffsetIndex {
         count = kept;
     }
 
+    long heapBytes() {
+        return (long) Integer.BYTES * table.length;
+    }
+
     /** The content of the index file. */
     ByteBuffer toBytes() {
         return toBytes(count);

@@ -95,6 +95,15 @@ public final class PartitionLog implements Closeable {
         return durableEndOffset;
     }
 
+    public int segmentCount() {
+        return view.segments().size();
+    }
+
+    /** The heap of all indexes, in bytes. */
+    public long indexBytes() {
+        return view.segments().stream().mapToLong(Segment::indexBytes).sum();
+    }
+
     /** Size of all batches. */
     public long sizeBytes() {
         return view.sizeBytes();
@@ -143,6 +152,7 @@ public final class PartitionLog implements Closeable {
         Segment next = LogRecovery.newSegment(disk, new SegmentFiles(directory, current.endOffset()), settings);
         disk.syncDirectory(directory);
         publish(before -> before.rolled(next));
+        current.active().file().unpin();
     }
 
     /**
@@ -159,7 +169,7 @@ public final class PartitionLog implements Closeable {
 
     /** Sets the segment size from the next append on. */
     public void segmentBytes(int bytes) {
-        settings = new LogSettings(bytes, settings.indexIntervalBytes());
+        settings = new LogSettings(bytes, settings.indexIntervalBytes(), settings.files());
     }
 
     /** Returns the current segments in offset order. The last one is the active segment. */
@@ -291,8 +301,10 @@ public final class PartitionLog implements Closeable {
             }
             SegmentSwap swap = new SegmentSwap(disk, cleaned.files());
             swap.begin();
+            sealed.forEach(old -> old.file().detach());
             swap.finish(sealed.stream().map(Segment::baseOffset).toList());
             publish(current -> current.replaced(sealed, cleaned));
+            cleaned.file().unpin();
             cleaned.saveIndexes(disk);
             disk.syncDirectory(directory);
             for (Segment old : sealed) {
@@ -308,6 +320,7 @@ public final class PartitionLog implements Closeable {
      * crash undid only some deletions, the log would have a gap.
      */
     private void delete(Segment segment) throws IOException {
+        segment.file().detach();
         disk.delete(segment.path());
         disk.syncDirectory(directory);
         deleteIndexes(segment.files());
@@ -358,7 +371,7 @@ public final class PartitionLog implements Closeable {
 
     /**
      * Keeps everything below {@code endOffset} readable until the result is closed, even if segments are deleted or
-     * replaced. The offsets must be committed.
+     * replaced; see {@link PinnedLog} for the exception. The offsets must be committed.
      *
      * @throws IllegalArgumentException if {@code endOffset} lies inside a batch or beyond the end
      */
@@ -395,6 +408,8 @@ public final class PartitionLog implements Closeable {
             }
         } finally {
             for (Segment segment : view.segments()) {
+                // A seed may take the place of the directory while readers remain.
+                segment.file().detach();
                 segment.release();
             }
         }

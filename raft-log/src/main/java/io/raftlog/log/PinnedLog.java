@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A prefix of a log that stays readable until it is closed, even if its segments are deleted or replaced. Its bytes
- * never change, so reading needs no lock.
+ * never change, so reading needs no lock. A read of a deleted segment fails if the
+ * {@link io.raftlog.log.disk.FileCache} has evicted its file since.
  *
  * <p>Thread-safe.
  */

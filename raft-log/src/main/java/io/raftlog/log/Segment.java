@@ -2,7 +2,8 @@ package io.raftlog.log;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
-import io.raftlog.log.disk.DiskFile;
+import io.raftlog.log.disk.FileCache;
+import io.raftlog.log.disk.FileCache.CachedFile;
 import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
@@ -17,15 +18,15 @@ import java.util.function.Consumer;
 /**
  * One log file with its indexes.
  *
- * <p>Safe for a single writer and concurrent readers. A reader first calls {@link #retain}: the file then stays open,
- * even if deleted, until the log and the last reader have released it. Readers pass the {@code limit} up to which bytes
- * are valid.
+ * <p>Safe for a single writer and concurrent readers. A reader first calls {@link #retain}. It can then read the file
+ * even after its deletion, unless the {@link FileCache} evicts it. Readers pass the {@code limit} up to which bytes are
+ * valid.
  */
 public final class Segment {
     private static final long UNKNOWN = Long.MIN_VALUE;
 
     private final SegmentFiles files;
-    private final DiskFile file;
+    private final CachedFile file;
     private final SegmentIndexes indexes;
     private volatile int sizeBytes;
     /** The cached result of {@link #firstTimeMs}; {@link #UNKNOWN} until it is first computed. */
@@ -34,12 +35,12 @@ public final class Segment {
     // Reference count: one for the log and one for each reader.
     private final AtomicInteger refCount = new AtomicInteger(1);
 
-    public Segment(SegmentFiles files, DiskFile file, SegmentIndexes indexes, int sizeBytes) throws IOException {
+    /** @param file pinned, as it must be while the segment is active */
+    public Segment(SegmentFiles files, CachedFile file, SegmentIndexes indexes, int sizeBytes) {
         this.files = files;
         this.file = file;
         this.indexes = indexes;
         this.sizeBytes = sizeBytes;
-        file.prepareTransfer();
     }
 
     public long baseOffset() {
@@ -54,6 +55,15 @@ public final class Segment {
         return files;
     }
 
+    CachedFile file() {
+        return file;
+    }
+
+    /** The heap of the segment's indexes, in bytes. */
+    long indexBytes() {
+        return indexes.heapBytes();
+    }
+
     /** Total size of the segment's batches. */
     public int sizeBytes() {
         return sizeBytes;
@@ -64,7 +74,7 @@ public final class Segment {
         return indexes.maxTimestamp();
     }
 
-    /** Keeps the file open for a reader; false if the log has already released the segment. */
+    /** Keeps the file readable for a reader; false if the log has already released the segment. */
     boolean retain() {
         int count = refCount.get();
         while (count > 0) {
@@ -110,8 +120,9 @@ public final class Segment {
         saveIndexes(disk);
     }
 
-    /** Durably truncates the segment to a position returned by {@link #boundary}. */
+    /** Durably truncates the segment to a position returned by {@link #boundary}. It is the active one afterwards. */
     void truncateTo(int position, long offset) throws IOException {
+        file.pin();
         file.truncate(position);
         file.force();
         indexes.truncateTo(

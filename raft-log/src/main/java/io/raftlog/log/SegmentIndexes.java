@@ -5,6 +5,7 @@ import io.raftlog.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -51,7 +52,7 @@ public final class SegmentIndexes {
      * Creates empty indexes, to be rebuilt from the log file. Saving them overwrites all the segment's existing index
      * files.
      */
-    static SegmentIndexes replacing(SegmentFiles files, int intervalBytes, List<String> present) {
+    static SegmentIndexes replacing(SegmentFiles files, int intervalBytes, Collection<String> present) {
         SegmentIndexes indexes = new SegmentIndexes(files.baseOffset(), intervalBytes);
         indexes.transactionsSaved =
                 present.contains(String.valueOf(files.transactionIndex().getFileName()));
@@ -63,7 +64,12 @@ public final class SegmentIndexes {
      * {@code nextOffset}.
      */
     static Optional<SegmentIndexes> load(
-            Disk disk, SegmentFiles files, long logBytes, long nextOffset, int intervalBytes, List<String> present)
+            Disk disk,
+            SegmentFiles files,
+            long logBytes,
+            long nextOffset,
+            int intervalBytes,
+            Collection<String> present)
             throws IOException {
         if (!present.contains(String.valueOf(files.offsetIndex().getFileName()))
                 || !present.contains(String.valueOf(files.timeIndex().getFileName()))) {
@@ -143,6 +149,10 @@ public final class SegmentIndexes {
      */
     int floorPosition(long endOffset, int endPosition) {
         return Math.min(offsets.floorPosition(endOffset), offsets.lastPositionBefore(endPosition));
+    }
+
+    long heapBytes() {
+        return offsets.heapBytes() + times.heapBytes() + transactions.heapBytes();
     }
 
     /** Position of the last batch with an index entry; 0 if there is none. */

@@ -139,4 +139,8 @@ final class TimeIndex {
         }
         return bytes.flip();
     }
+
+    long heapBytes() {
+        return (long) (Long.BYTES + Integer.BYTES) * timestamps.length;
+    }
 }

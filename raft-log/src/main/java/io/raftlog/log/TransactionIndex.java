@@ -14,6 +14,7 @@ final class TransactionIndex {
     static final int ENTRY_BYTES = Short.BYTES + 4 * Long.BYTES;
 
     private static final short VERSION = 0;
+    private static final long HEAP_PER_ENTRY = 52;
     private static final AbortedTransaction[] NONE = {};
 
     // Readers must read count before the array, which guarantees that the array has at least count entries.
@@ -78,6 +79,10 @@ final class TransactionIndex {
             }
         }
         return false;
+    }
+
+    long heapBytes() {
+        return HEAP_PER_ENTRY * count;
     }
 
     private static int firstEndingAt(long offset, AbortedTransaction[] all, int entries) {

@@ -41,12 +41,16 @@ public final class LogMaintainer {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogMaintainer.class);
 
+    /** The size from which a segment is rolled by age whatever the number of segments. */
+    private static final int MIN_SEGMENT_BYTES = 1 << 20;
+
     private final PartitionId id;
     private final PartitionStateMachine machine;
     private final LongFunction<CompletableFuture<AppendResult>> advance;
     private final LongSupplier firstReplicatedOffset;
     private final ProducerExpiration producerExpiration;
     private volatile @Nullable LogPolicy policy;
+    private volatile int segmentLimit = Integer.MAX_VALUE;
     /** The cached compaction progress; null until it is first loaded or updated. */
     private volatile @Nullable CompactionProgress progress;
     /** End offset of the latest request for compaction without delay; 0 if there was none. */
@@ -85,6 +89,11 @@ public final class LogMaintainer {
         }
     }
 
+    /** Sets the number of segments from which small segments are no longer rolled by age. */
+    public void setSegmentLimit(int segments) {
+        segmentLimit = segments;
+    }
+
     /**
      * The current log. If a seed has replaced the log, this drops the cached compaction progress and sets the segment
      * size again.
@@ -112,7 +121,10 @@ public final class LogMaintainer {
             return;
         }
         List<SegmentInfo> segments = log().segments();
-        if (current.shouldRoll(segments.get(segments.size() - 1), nowMs)) {
+        SegmentInfo active = segments.get(segments.size() - 1);
+        // A compacted log needs room for three: the compacted, the sealed and the active segment.
+        boolean hasRoom = segments.size() < Math.max(3, segmentLimit) || active.sizeBytes() >= MIN_SEGMENT_BYTES;
+        if (hasRoom && current.shouldRoll(active, nowMs)) {
             log().roll();
         }
         if (machine.leaderTerm() != 0 && current.retention().isPresent() && advancing.isDone()) {
@@ -132,9 +144,10 @@ public final class LogMaintainer {
      * it.
      *
      * @param nowNanos {@link System#nanoTime}
+     * @param scarce whether a node is short of memory for producers, which shortens the idle time
      */
-    public void expireProducers(long nowNanos, Duration idleTime) {
-        producerExpiration.check(nowNanos, idleTime);
+    public void expireProducers(long nowNanos, Duration idleTime, boolean scarce) {
+        producerExpiration.check(nowNanos, idleTime, scarce);
     }
 
     private void advanceStart(long from, long to) {

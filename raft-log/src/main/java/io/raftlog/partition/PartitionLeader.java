@@ -215,8 +215,7 @@ final class PartitionLeader {
         return admission;
     }
 
-    /** Whether new producers are refused. */
-    synchronized boolean isFull() {
+    private boolean isFull() {
         return speculative.producerCount() >= limits.maxProducers().getAsInt();
     }
 

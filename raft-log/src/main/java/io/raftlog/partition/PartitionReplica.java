@@ -41,14 +41,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionReplica implements LocalPartition {
     /**
-     * @param segmentBytes size at which a new segment file is started
-     * @param indexIntervalBytes bytes of log between two entries of the offset index
      * @param maxProducers the maximum number of producers to keep state for; batches of additional producers are
      *     refused
      */
-    public record Settings(int segmentBytes, int indexIntervalBytes, IntSupplier maxProducers) {
+    public record Settings(LogSettings log, IntSupplier maxProducers) {
         public Settings(int segmentBytes, int indexIntervalBytes, int maxProducers) {
-            this(segmentBytes, indexIntervalBytes, () -> maxProducers);
+            this(new LogSettings(segmentBytes, indexIntervalBytes), () -> maxProducers);
         }
     }
 
@@ -119,7 +117,7 @@ public final class PartitionReplica implements LocalPartition {
     public static PartitionReplica open(
             PartitionId id, Path directory, Settings settings, Executor executor, Seeds seeds, Observer observer)
             throws IOException {
-        var seed = new ReplicaSeed(id, directory, logSettings(settings), seeds);
+        var seed = new ReplicaSeed(id, directory, settings.log(), seeds);
         PartitionReplica replica = open(id, directory, settings, executor, new LocalDisk(observer::forced), seed);
         replica.machine.onLeading(() -> observer.leads(id));
         return replica;
@@ -140,12 +138,8 @@ public final class PartitionReplica implements LocalPartition {
             PartitionId id, Path directory, Settings settings, Executor executor, Disk disk, @Nullable ReplicaSeed seed)
             throws IOException {
         var limits = new PartitionLeader.Limits(MAX_ENTRY_BYTES, MAX_ENTRIES_IN_FLIGHT, settings.maxProducers());
-        var files = OpenFiles.open(directory, logSettings(settings), disk);
+        var files = OpenFiles.open(directory, settings.log(), disk);
         return new PartitionReplica(id, new PartitionStateMachine(id, files, limits, executor, seed));
-    }
-
-    private static LogSettings logSettings(Settings settings) {
-        return new LogSettings(settings.segmentBytes(), settings.indexIntervalBytes());
     }
 
     /** The state machine for the Raft host. */
@@ -463,6 +457,15 @@ public final class PartitionReplica implements LocalPartition {
      */
     public Optional<String> damage() {
         return machine.damage();
+    }
+
+    public int segmentCount() {
+        return machine.log().segmentCount();
+    }
+
+    /** The heap of the log's indexes, in bytes. */
+    public long indexBytes() {
+        return machine.log().indexBytes();
     }
 
     /** The number of producers that this replica has state for. */

@@ -188,7 +188,12 @@ final class PartitionState {
 
     /** Whether there is a producer that has appended nothing at or beyond this offset and has no open transaction. */
     boolean hasProducersIdleSince(long offset) {
-        return producers.values().stream().anyMatch(producer -> producer.isIdleSince(offset));
+        // The producers are ordered by their latest append, so the first one that may expire decides.
+        return producers.values().stream()
+                .filter(producer -> !producer.isOpen())
+                .findFirst()
+                .filter(producer -> producer.isIdleSince(offset))
+                .isPresent();
     }
 
     /**

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
 final class ProducerExpiration {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiration.class);
     /**
-     * The idle time after which producers expire when a partition has more than {@link #MANY_PRODUCERS}, or is full. It is several
-     * times longer than a client keeps retrying. Most producers of such a partition are short-lived, like
-     * {@code raftlog produce}.
+     * The idle time after which producers expire when a partition has more than {@link #MANY_PRODUCERS}, or memory
+     * is scarce. It is several times longer than a client keeps retrying. Most producers of such a partition are
+     * short-lived, like {@code raftlog produce}.
      */
     static final Duration SHORT_IDLE_TIME = Duration.ofMinutes(15);
 
@@ -42,7 +42,7 @@ final class ProducerExpiration {
     }
 
     /** @param idleTime the idle time after which a producer expires; the same in each call */
-    void check(long nowNanos, Duration idleTime) {
+    void check(long nowNanos, Duration idleTime, boolean scarce) {
         if (history == null) {
             history = new LogEndHistory(idleTime, min(idleTime, SHORT_IDLE_TIME).dividedBy(SAMPLES_PER_IDLE_TIME));
         }
@@ -55,9 +55,7 @@ final class ProducerExpiration {
                         nowNanos,
                         effectiveIdleTime(
                                 idleTime,
-                                leader.isFull()
-                                        ? Integer.MAX_VALUE
-                                        : machine.applied().producerCount()))
+                                scarce ? Integer.MAX_VALUE : machine.applied().producerCount()))
                 .ifPresent(offset -> {
                     if (machine.applied().hasProducersIdleSince(offset)) {
                         expire(leader, new ForgetProducers(leader.term(), offset));

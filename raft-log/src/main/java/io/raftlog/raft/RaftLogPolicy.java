@@ -1,5 +1,6 @@
 package io.raftlog.raft;
 
+import io.raftlog.budget.HeapShare;
 import java.time.Duration;
 
 /**
@@ -12,8 +13,10 @@ import java.time.Duration;
  * @param checkpointInterval time after which a checkpoint is taken if the group has applied anything since the last one
  * @param lagBytes how much of the Raft log before the checkpoint is kept for members that lag or are down. A member has
  *     to be seeded if it lags further, or if it lacks entries whose data is due for deletion
+ * @param heapBytes the heap for all partition replicas of the node. While it is scarce, their Raft logs get smaller
+ *     files and keep less than {@code lagBytes}
  */
-public record RaftLogPolicy(int segmentBytes, Duration checkpointInterval, long lagBytes) {
+public record RaftLogPolicy(int segmentBytes, Duration checkpointInterval, long lagBytes, long heapBytes) {
     /**
      * The default policy. Its files are small, because all entries are parsed at startup. An entry without its data
      * takes a few hundred bytes, so one MiB holds a few thousand entries.
@@ -25,6 +28,10 @@ public record RaftLogPolicy(int segmentBytes, Duration checkpointInterval, long 
      * at startup.
      */
     private static final int DATA_PER_HEADER_BYTE = 64;
+
+    public RaftLogPolicy(int segmentBytes, Duration checkpointInterval, long lagBytes) {
+        this(segmentBytes, checkpointInterval, lagBytes, HeapShare.REPLICAS.bytes());
+    }
 
     public RaftLogPolicy {
         if (segmentBytes <= 0 || checkpointInterval.isNegative() || lagBytes < 0) {

@@ -3,19 +3,31 @@ package io.raftlog.budget;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.budget.NodeBudgets.Settings;
+import io.raftlog.record.RecordBatch;
+import java.util.EnumSet;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class NodeBudgetsTest {
-    private static final long SMALLEST_HEAP = 384 << 20;
-    private static final int MAX_REQUEST_BYTES = 32 << 20;
 
     @Test
-    void allBudgetsTogetherLeaveThreeTenthsOfTheHeap() {
-        for (long heap = SMALLEST_HEAP; heap < 64L << 30; heap += heap / 7) {
-            NodeBudgets budgets = NodeBudgets.of(heap, Integer.MAX_VALUE, Settings.DEFAULT);
+    void allSharesFitIntoEveryHeapAtOnceAndLeaveRoomForTheCollector() {
+        Set<HeapShare> free = EnumSet.range(HeapShare.HEADROOM, HeapShare.BULK_THREADS);
 
-            assertThat(budgets.maxHeapBytes(MAX_REQUEST_BYTES)).isBetween(heap * 4 / 10, heap * 7 / 10);
+        for (long heap = HeapShare.MIN_HEAP; heap < 512L << 30; heap += heap / 7) {
+            assertThat(sum(EnumSet.allOf(HeapShare.class), heap)).isBetween(heap * 99 / 100, heap);
+            assertThat(sum(free, heap)).isGreaterThanOrEqualTo(heap / 5);
         }
+    }
+
+    private static long sum(Set<HeapShare> shares, long heap) {
+        return shares.stream().mapToLong(share -> share.bytes(heap)).sum();
+    }
+
+    @Test
+    void theSmallestHeapHasRoomForTheLargestFrameAndBatch() {
+        assertThat(HeapShare.LARGEST_FRAME.bytes(HeapShare.MIN_HEAP)).isEqualTo(NodeBudgets.MAX_PEER_FRAME_BYTES);
+        assertThat(HeapShare.BULK_THREADS.bytes(HeapShare.MIN_HEAP)).isEqualTo(3L * RecordBatch.MAX_BYTES);
     }
 
     @Test
@@ -34,9 +46,10 @@ class NodeBudgetsTest {
     }
 
     @Test
-    void theSmallestHeapServesThousandsOfKafkaClients() {
-        NodeBudgets budgets = NodeBudgets.of(SMALLEST_HEAP, 5_000, Settings.DEFAULT);
+    void theSmallestHeapServesThousandsOfClients() {
+        NodeBudgets budgets = NodeBudgets.of(HeapShare.MIN_HEAP, 5_000, Settings.DEFAULT);
 
-        assertThat(budgets.kafkaConnections().limit()).isGreaterThan(4_000);
+        assertThat(budgets.kafkaConnections().limit()).isGreaterThan(3_100);
+        assertThat(budgets.grpcConnections().limit()).isGreaterThan(500);
     }
 }

@@ -6,6 +6,7 @@ import io.raftlog.log.KeyedLog.Entry;
 import io.raftlog.log.compaction.CleaningResult;
 import io.raftlog.log.compaction.KeyOffsets;
 import io.raftlog.log.compaction.LogCleaner;
+import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.record.CompressionCodec;
 import java.io.IOException;
@@ -99,7 +100,7 @@ class CompactionProperties {
 
         Scenario(Random random, int segmentBytes, int keySlots) throws IOException {
             this.random = random;
-            this.settings = new LogSettings(segmentBytes, 100);
+            this.settings = new LogSettings(segmentBytes, 100, new FileCache(1));
             this.cleaner = new LogCleaner(keySlots * KeyOffsets.BYTES_PER_SLOT, bytes -> true);
             this.log = PartitionLog.open(DIRECTORY, settings, disk);
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.Batches.Batch;
+import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ import net.jqwik.api.constraints.IntRange;
 /** Tests that a power failure never loses flushed batches. */
 class CrashProperties {
     private static final Path DIRECTORY = Path.of("/partition");
-    private static final LogSettings SETTINGS = new LogSettings(700, 150);
+    private static final LogSettings SETTINGS = new LogSettings(700, 150, new FileCache(0));
 
     @Property(tries = 500)
     void flushedBatchesSurviveAPowerCutAtAnyMoment(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.Batches.Batch;
+import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,7 +27,7 @@ class PartitionLogModelProperties {
             @ForAll @IntRange(min = 200, max = 3_000) int segmentBytes,
             @ForAll @IntRange(min = 1, max = 600) int indexIntervalBytes)
             throws IOException {
-        Scenario scenario = new Scenario(seed, new LogSettings(segmentBytes, indexIntervalBytes));
+        Scenario scenario = new Scenario(seed, new LogSettings(segmentBytes, indexIntervalBytes, new FileCache(1)));
 
         for (int step = 0; step < 40; step++) {
             scenario.step();

@@ -120,12 +120,43 @@ class LogMaintainerTest {
         leader().append(List.of(batch("a", 1_000).build(PRODUCER, (short) 0, 0)));
         commit();
 
-        LongStream.of(0, 100, 200, 300).forEach(now -> maintainer.expireProducers(now, idleTime));
+        LongStream.of(0, 100, 200, 300).forEach(now -> maintainer.expireProducers(now, idleTime, false));
         assertThat(group.held).hasSize(1);
 
         group.failNext(new TimeoutException());
-        maintainer.expireProducers(400, idleTime);
+        maintainer.expireProducers(400, idleTime, false);
         assertThat(group.held).hasSize(1);
+    }
+
+    @Test
+    void producersExpireEarlyAsSoonAsMemoryIsScarce() {
+        Duration day = Duration.ofDays(1);
+        long later = ProducerExpiration.SHORT_IDLE_TIME.toNanos();
+        leader().append(List.of(batch("a", 1_000).build(PRODUCER, (short) 0, 0)));
+        commit();
+        maintainer.expireProducers(0, day, false);
+
+        maintainer.expireProducers(later, day, false);
+        assertThat(group.held).isEmpty();
+
+        maintainer.expireProducers(later, day, true);
+        assertThat(group.held).hasSize(1);
+    }
+
+    @Test
+    void smallSegmentsAreRolledByAgeOnlyUpToTheLimit() throws IOException {
+        maintainer.setPolicy(new LogPolicy(1 << 20, 1, Optional.empty(), Optional.empty()));
+        maintainer.setSegmentLimit(4);
+
+        for (int i = 0; i < 6; i++) {
+            append("a", 1_000);
+            maintainer.applyRetention(9_000);
+        }
+        assertThat(log.segmentCount()).isEqualTo(4);
+
+        maintainer.setSegmentLimit(5);
+        maintainer.applyRetention(9_000);
+        assertThat(log.segmentCount()).isEqualTo(5);
     }
 
     @Test

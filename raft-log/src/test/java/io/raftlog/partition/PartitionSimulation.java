@@ -199,7 +199,7 @@ final class PartitionSimulation {
     }
 
     private void checkExpiration(SimulatedReplica node) {
-        node.replica().maintainer().expireProducers(now, expiration.duration());
+        node.replica().maintainer().expireProducers(now, expiration.duration(), false);
     }
 
     private void send() {

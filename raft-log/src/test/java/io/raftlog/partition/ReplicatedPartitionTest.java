@@ -202,7 +202,7 @@ class ReplicatedPartitionTest {
     private void expireProducers(long second, Duration expiration) {
         cluster.awaitLeader();
         for (int node = 1; node <= 3; node++) {
-            cluster.replica(node).maintainer().expireProducers(TimeUnit.SECONDS.toNanos(second), expiration);
+            cluster.replica(node).maintainer().expireProducers(TimeUnit.SECONDS.toNanos(second), expiration, false);
         }
     }
 

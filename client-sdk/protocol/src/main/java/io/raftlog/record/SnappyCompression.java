@@ -77,6 +77,11 @@ final class SnappyCompression extends Compression {
             if (plain < 0 || plain / MAX_RATIO > length) {
                 throw new CorruptBatchException("a snappy block of " + length + " bytes cannot hold " + plain);
             }
+            if (plain > RecordBatch.MAX_BYTES) {
+                // A block cannot be streamed, so it may be no larger than an uncompressed batch.
+                throw new CorruptBatchException("a snappy block has " + plain + " bytes before compression, more than "
+                        + RecordBatch.MAX_BYTES + "; send smaller batches, or use another codec");
+            }
             target.reserve(plain);
             target.advance(Snappy.uncompress(source, begin, length, target.array(), target.size()));
         } catch (IOException e) {

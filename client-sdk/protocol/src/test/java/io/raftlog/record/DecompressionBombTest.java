@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.xerial.snappy.Snappy;
 
 /** Tests that decompressing a compression bomb allocates no more than the size limit. */
 class DecompressionBombTest {
@@ -96,6 +97,18 @@ class DecompressionBombTest {
         boolean fits = target != CompressionCodec.NONE && target != CompressionCodec.SNAPPY;
         assertThat(refusal.map(Refusal::code))
                 .isEqualTo(fits ? Optional.empty() : Optional.of(ErrorCode.RECORD_TOO_LARGE));
+    }
+
+    @Test
+    void aSnappyBlockMayBeNoLargerThanAnUncompressedBatch() throws IOException {
+        byte[] block = Snappy.compress(new byte[RecordBatch.MAX_BYTES + 1]);
+        RecordBatch batch = RecordBatch.of(Forgery.batch(CompressionCodec.SNAPPY, 1, block));
+
+        assertThat(RecordBatchValidator.validateCopy(batch.bytes())
+                        .refusal()
+                        .orElseThrow()
+                        .message())
+                .contains("use another codec");
     }
 
     @ParameterizedTest

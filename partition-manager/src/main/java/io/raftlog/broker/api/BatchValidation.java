@@ -169,6 +169,11 @@ public final class BatchValidation {
         return CompletableFuture.completedFuture(response);
     }
 
+    /** The bytes that recompression has added to the batches in flight. */
+    public synchronized long growthBytes() {
+        return growthBytes;
+    }
+
     private synchronized CompletableFuture<Void> capacity() {
         return capacity;
     }

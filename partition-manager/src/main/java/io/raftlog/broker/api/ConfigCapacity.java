@@ -1,6 +1,7 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.protocol.ErrorCode;
 import java.util.Map;
@@ -9,8 +10,8 @@ import java.util.Map;
  * Bounds the settings of all topics and groups, which every node keeps in its heap. A value may have 32 KiB, so the
  * limits on the number of topics and groups do not bound them. Deleting settings or topics frees the space.
  */
-final class ConfigCapacity {
-    static final long MAX_CHARACTERS = 16 << 20;
+public final class ConfigCapacity {
+    static final long MAX_CHARACTERS = HeapShare.CONFIGS.bytes() / Character.BYTES;
 
     /** The settings of one topic or group that are always accepted. */
     private static final long ORDINARY_CHARACTERS = 512;
@@ -23,18 +24,26 @@ final class ConfigCapacity {
         if (size <= ORDINARY_CHARACTERS || size <= size(name, before)) {
             return;
         }
-        long topics = image.topics().values().stream()
-                .mapToLong(topic -> size(topic.name(), topic.configs()))
-                .sum();
-        long groups = image.groupConfigs().byGroup().entrySet().stream()
-                .mapToLong(group -> size(group.getKey(), group.getValue()))
-                .sum();
-        if (topics + groups + size - size(name, before) > MAX_CHARACTERS) {
+        if (size(image) + size - size(name, before) > MAX_CHARACTERS) {
             throw new RequestException(
                     ErrorCode.LIMIT_EXCEEDED,
                     "the settings of all topics and groups would exceed " + MAX_CHARACTERS + " characters",
                     "use shorter values, or remove long settings that are unused: raftlog topic describe TOPIC");
         }
+    }
+
+    /** An upper bound of the heap that the text of all settings takes. */
+    public static long usedBytes(MetadataImage image) {
+        return Character.BYTES * size(image);
+    }
+
+    private static long size(MetadataImage image) {
+        return image.topics().values().stream()
+                        .mapToLong(topic -> size(topic.name(), topic.configs()))
+                        .sum()
+                + image.groupConfigs().byGroup().entrySet().stream()
+                        .mapToLong(group -> size(group.getKey(), group.getValue()))
+                        .sum();
     }
 
     private static long size(String name, Map<String, String> configs) {

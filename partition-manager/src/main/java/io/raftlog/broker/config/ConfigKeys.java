@@ -290,7 +290,7 @@ public final class ConfigKeys {
                     LOW,
                     "Minimum time for which a partition keeps the sequence numbers of an idle producer: a batch"
                             + " retried within this time is recognised as a duplicate. In a partition with more than"
-                            + " 8192 producers, or on a node whose memory for producers is full, idle ones expire after"
+                            + " 8192 producers, or on a node whose heap for producers is scarce, idle ones expire after"
                             + " 15 minutes. The same on all nodes.")
             .define(
                     PARTITION_MAX_PRODUCERS,
@@ -299,9 +299,8 @@ public final class ConfigKeys {
                     between(16_384, 5_000_000),
                     LOW,
                     "Maximum number of producers whose state a partition keeps; others are refused until idle ones have expired. The default"
-                            + " allows 277 new producers a second. Each takes about 250 bytes of heap, on the leader twice that. Once"
-                            + " the producers of all partitions take a sixth of a node's heap, each partition is limited to an equal"
-                            + " share of that. The same on all nodes.")
+                            + " allows 277 new producers a second. Each takes about 250 bytes of heap, on the leader twice that. The"
+                            + " limit is lower with a small heap, or while a node's heap for producers is scarce. The same on all nodes.")
             .define(
                     TRANSACTIONAL_ID_EXPIRATION_MS,
                     INT,
@@ -319,7 +318,7 @@ public final class ConfigKeys {
                     "Heap for transactional ids, about 300 bytes each, on every node. Above this limit, unused ids"
                             + " expire early, starting with the oldest ids that differ only in their numbers, such"
                             + " as those of one Flink job. The partitions of open transactions may take as much again."
-                            + " 0: a sixteenth of the node's heap, up to 64 MiB. The same on all nodes.")
+                            + " 0: by the heap; 2 MiB of 384 MiB, and at most 64 MiB. The same on all nodes.")
             .define(
                     TRANSACTION_MAX_TIMEOUT_MS,
                     INT,
@@ -364,8 +363,8 @@ public final class ConfigKeys {
                     0,
                     between(0, 1_000_000),
                     LOW,
-                    "Maximum number of consumer groups in the cluster, including those that only have committed offsets. 0: one"
-                            + " for each 8 KiB of the node's heap, up to a million. At the limit, groups that are"
+                    "Maximum number of consumer groups in the cluster, including those that only have committed offsets. 0: by"
+                            + " the heap; about 11,000 with 384 MiB, and at most a million. At the limit, groups that are"
                             + " unused for longer than offsets.retention.minutes are evicted; if there are none, new"
                             + " groups are refused. The value on the group coordinator's node applies.")
             .define(
@@ -375,7 +374,7 @@ public final class ConfigKeys {
                     between(0, 64L * 1024 * MIB),
                     LOW,
                     "Heap for consumer groups: members, subscriptions, assignments, and long ids and offset metadata."
-                            + " 0: a sixth of the node's heap. At the limit, new groups and members are refused, and"
+                            + " 0: by the heap; about 9 MiB of 384 MiB. At the limit, new groups and members are refused, and"
                             + " groups that are unused for longer than offsets.retention.minutes are evicted. Existing"
                             + " ones may grow by another quarter.")
             .define(
@@ -391,8 +390,8 @@ public final class ConfigKeys {
                     0,
                     between(0, 10_000_000),
                     LOW,
-                    "Maximum number of committed offsets in the cluster, one for each partition that a group reads. 0: one for"
-                            + " each 2 KiB of the node's heap, up to two million. At the limit, groups that are"
+                    "Maximum number of committed offsets in the cluster, one for each partition that a group reads. 0: by the"
+                            + " heap; about 28,000 with 384 MiB, and at most two million. At the limit, groups that are"
                             + " unused for longer than offsets.retention.minutes are evicted; if there are none, the"
                             + " first offset for a further partition is refused. All offsets are in the memory of"
                             + " every founding node, and in each checkpoint of the metadata.")
@@ -452,8 +451,8 @@ public final class ConfigKeys {
                     zeroOrBetween(RecordBatch.DEFAULT_MAX_BYTES, 64L * 1024 * MIB),
                     MEDIUM,
                     "Maximum bytes of the requests of all clients, from their first byte to their response. At the"
-                            + " limit, reading from clients is paused; raftlog's producers get BUSY before that. 0: an"
-                            + " eighth of the heap.")
+                            + " limit, reading from clients is paused; raftlog's producers get BUSY before that. 0: by"
+                            + " the heap; 32 MiB of 384 MiB.")
             .define(
                     FETCH_MAX_BYTES,
                     INT,
@@ -470,7 +469,7 @@ public final class ConfigKeys {
                     LOW,
                     "Maximum bytes of all responses that clients have not read yet. At the limit, fetches get BUSY and"
                             + " are retried. Records for Kafka clients are sent directly from the files and do not"
-                            + " count. 0: a twelfth of the heap.")
+                            + " count. 0: by the heap; 16 MiB of 384 MiB.")
             .define(
                     SEED_MAX_BYTES_PER_SECOND,
                     LONG,

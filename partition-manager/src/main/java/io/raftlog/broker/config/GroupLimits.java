@@ -12,8 +12,28 @@ package io.raftlog.broker.config;
  * @param bytes the estimated heap of all groups, above which no group or member is added
  */
 public record GroupLimits(int groups, int members, int offsets, long bytes) {
+    /** The heap of a group that only has offsets, in bytes. {@link #bytes} does not include it. */
+    public static final int GROUP_BYTES = 1 << 10;
+
+    /** The heap of an offset with ordinary names, in bytes. {@link #bytes} includes only what exceeds it. */
+    public static final int OFFSET_BYTES = 584;
+
     /** Creates limits on the numbers only. */
     public GroupLimits(int groups, int members, int offsets) {
         this(groups, members, offsets, Long.MAX_VALUE / 2);
+    }
+
+    /** The limit that existing groups may grow to, so that they can still rebalance. */
+    public long hardLimitBytes() {
+        return bytes + bytes / 4;
+    }
+
+    /** The heap that groups can take, without their offsets. */
+    public long maxGroupBytes() {
+        return hardLimitBytes() + (long) GROUP_BYTES * groups;
+    }
+
+    public long maxOffsetBytes() {
+        return (long) OFFSET_BYTES * offsets;
     }
 }

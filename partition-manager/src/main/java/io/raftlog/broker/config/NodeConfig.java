@@ -2,6 +2,7 @@ package io.raftlog.broker.config;
 
 import static io.raftlog.broker.config.ConfigSource.broken;
 
+import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
@@ -228,7 +229,11 @@ public record NodeConfig(
                     new TransactionLimits(
                             millis(ConfigKeys.TRANSACTION_MAX_TIMEOUT_MS),
                             millis(ConfigKeys.TRANSACTIONAL_ID_EXPIRATION_MS),
-                            bytesOrShareOfHeap(ConfigKeys.TRANSACTIONAL_IDS_MAX_BYTES, 16, 64 << 20)),
+                            bytesOr(
+                                    ConfigKeys.TRANSACTIONAL_IDS_MAX_BYTES,
+                                    Math.min(
+                                            64 << 20,
+                                            HeapShare.TRANSACTIONS.bytes() / TransactionLimits.MAX_BYTES_FACTOR))),
                     values,
                     set);
         }
@@ -236,14 +241,18 @@ public record NodeConfig(
         private GroupSettings groups() throws NodeStartException {
             Duration sessionTimeout = millis(ConfigKeys.GROUP_SESSION_TIMEOUT_MS);
             Set<String> kafkaKeys = GroupConfigKeys.DEFINITIONS.names();
+            // Members get half of the share, including their growth beyond the limit.
+            long half = HeapShare.GROUPS.bytes() / 2;
             var groups = new GroupSettings(
                     sessionTimeout.dividedBy(10),
                     sessionTimeout,
                     new GroupLimits(
-                            limitOrByHeap(ConfigKeys.GROUP_MAX_GROUPS, 8 << 10, 1_000_000),
+                            numberOr(ConfigKeys.GROUP_MAX_GROUPS, Math.min(1_000_000, half / GroupLimits.GROUP_BYTES)),
                             number(ConfigKeys.GROUP_MAX_MEMBERS),
-                            limitOrByHeap(ConfigKeys.GROUP_MAX_OFFSETS, 2 << 10, 2_000_000),
-                            bytesOrShareOfHeap(ConfigKeys.GROUP_MAX_BYTES, 6, Long.MAX_VALUE)),
+                            numberOr(
+                                    ConfigKeys.GROUP_MAX_OFFSETS,
+                                    Math.min(2_000_000, HeapShare.OFFSETS.bytes() / GroupLimits.OFFSET_BYTES)),
+                            bytesOr(ConfigKeys.GROUP_MAX_BYTES, half * 4 / 5)),
                     Duration.ofMinutes(number(ConfigKeys.OFFSETS_RETENTION_MINUTES)),
                     kafkaKeys.stream().collect(Collectors.toMap(key -> key, this::number)));
             // Check only if a key was set: the defaults are consistent, and the check loads Kafka's coordinator, which
@@ -259,16 +268,12 @@ public record NodeConfig(
             return groups;
         }
 
-        private int limitOrByHeap(String key, int heapBytesEach, int max) {
-            return number(key) > 0
-                    ? number(key)
-                    : (int) Math.min(max, Runtime.getRuntime().maxMemory() / heapBytesEach);
+        private int numberOr(String key, long byHeap) {
+            return number(key) > 0 ? number(key) : Math.toIntExact(byHeap);
         }
 
-        private long bytesOrShareOfHeap(String key, int divisor, long max) {
-            return longNumber(key) > 0
-                    ? longNumber(key)
-                    : Math.min(max, Runtime.getRuntime().maxMemory() / divisor);
+        private long bytesOr(String key, long byHeap) {
+            return longNumber(key) > 0 ? longNumber(key) : byHeap;
         }
 
         private Limits limits() throws NodeStartException {

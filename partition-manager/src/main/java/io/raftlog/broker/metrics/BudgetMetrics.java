@@ -3,9 +3,12 @@ package io.raftlog.broker.metrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool;
+import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 
 /** The metrics of a node's budgets. No metric has an address label, because callers choose their addresses. */
@@ -13,22 +16,45 @@ public final class BudgetMetrics {
     private static final String EVICTIONS = "Connections that were closed to make room for others";
     private static final String REFUSALS = "Requests and connections that were refused for lack of room";
 
+    private static final String LIMIT = "Capacity of a memory budget";
+    private static final String USED = "Bytes in use of a memory budget";
+
+    /** The shares that are set aside without counting their use. */
+    private static final List<HeapShare> RESERVED = List.of(
+            HeapShare.HEADROOM,
+            HeapShare.LARGEST_REQUEST,
+            HeapShare.LARGEST_FRAME,
+            HeapShare.BULK_THREADS,
+            HeapShare.BASE,
+            HeapShare.CODEC_THREADS,
+            HeapShare.COMPACTION);
+
     private final MeterRegistry registry;
     private final String budget;
 
-    private BudgetMetrics(MeterRegistry registry, String budget) {
+    private BudgetMetrics(MeterRegistry registry, HeapShare share) {
         this.registry = registry;
-        this.budget = budget;
+        this.budget = share.label();
     }
 
     public static void register(NodeBudgets budgets, NodeMetrics metrics) {
-        budgets.memoryPools().forEach((name, pool) -> new BudgetMetrics(metrics.registry(), name).register(pool));
-        budgets.slotPools().forEach((name, pool) -> new BudgetMetrics(metrics.registry(), name).register(pool));
+        MeterRegistry registry = metrics.registry();
+        budgets.memoryPools().forEach((share, pool) -> new BudgetMetrics(registry, share).register(pool));
+        budgets.slotPools().forEach((share, pool) -> new BudgetMetrics(registry, share).register(pool));
+        RESERVED.forEach(
+                share -> new BudgetMetrics(registry, share).gauge("limit.bytes", LIMIT, share, HeapShare::bytes));
+    }
+
+    /** Registers a share that is not a pool. */
+    public static void register(HeapShare share, long limitBytes, LongSupplier usedBytes, NodeMetrics metrics) {
+        var budget = new BudgetMetrics(metrics.registry(), share);
+        budget.gauge("limit.bytes", LIMIT, limitBytes, Long::doubleValue);
+        budget.gauge("used.bytes", USED, usedBytes, LongSupplier::getAsLong);
     }
 
     private void register(MemoryPool pool) {
-        gauge("limit.bytes", "Capacity of a memory budget", pool, MemoryPool::capacity);
-        gauge("used.bytes", "Bytes in use of a memory budget", pool, MemoryPool::usedBytes);
+        gauge("limit.bytes", LIMIT, pool, MemoryPool::capacity);
+        gauge("used.bytes", USED, pool, MemoryPool::usedBytes);
         gauge(
                 "waiting",
                 "Connections that wait for memory",
@@ -51,6 +77,7 @@ public final class BudgetMetrics {
 
     private <T> void gauge(String name, String help, T pool, ToDoubleFunction<T> value) {
         Gauge.builder("raftlog.budget." + name, pool, value)
+                .strongReference(true)
                 .description(help)
                 .tag("budget", budget)
                 .register(registry);

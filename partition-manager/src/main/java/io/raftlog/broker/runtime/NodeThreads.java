@@ -1,7 +1,7 @@
 package io.raftlog.broker.runtime;
 
+import io.raftlog.budget.HeapShare;
 import io.raftlog.common.DaemonThreads;
-import io.raftlog.record.RecordBatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -27,15 +27,10 @@ public record NodeThreads(
         implements AutoCloseable {
     private static final int MIN_REQUEST_THREADS = 4;
     private static final int MIN_COMMIT_THREADS = 2;
-    /**
-     * A bulk thread may hold a whole uncompressed batch. The factor limits all bulk threads to a quarter of the heap.
-     * There are as many codec threads, each of which holds a small fraction of that.
-     */
-    private static final long HEAP_PER_CODEC_THREAD = 4L * RecordBatch.MAX_UNCOMPRESSED_BYTES;
 
     public static NodeThreads start() {
         int processors = Runtime.getRuntime().availableProcessors();
-        long codecThreads = Math.min(processors, Runtime.getRuntime().maxMemory() / HEAP_PER_CODEC_THREAD);
+
         ScheduledThreadPoolExecutor alarms =
                 new ScheduledThreadPoolExecutor(1, DaemonThreads.numbered("raftlog-alarms"));
         // Most timeouts are cancelled, and must not stay in the queue until they are due.
@@ -45,9 +40,16 @@ public record NodeThreads(
                         Math.max(MIN_REQUEST_THREADS, 2 * processors), DaemonThreads.numbered("raftlog-requests")),
                 Executors.newFixedThreadPool(
                         Math.max(MIN_COMMIT_THREADS, processors), DaemonThreads.numbered("raftlog-commits")),
-                Executors.newFixedThreadPool((int) Math.max(1, codecThreads), DaemonThreads.numbered("raftlog-codecs")),
-                Executors.newFixedThreadPool((int) Math.max(1, codecThreads), DaemonThreads.numbered("raftlog-bulk")),
+                Executors.newFixedThreadPool(
+                        threads(HeapShare.CODEC_THREADS, processors), DaemonThreads.numbered("raftlog-codecs")),
+                Executors.newFixedThreadPool(
+                        threads(HeapShare.BULK_THREADS, processors), DaemonThreads.numbered("raftlog-bulk")),
                 alarms);
+    }
+
+    /** The share of the smallest heap is what one thread needs. */
+    private static int threads(HeapShare share, int processors) {
+        return (int) Math.max(1, Math.min(processors, share.bytes() / share.bytes(HeapShare.MIN_HEAP)));
     }
 
     public RequestTimer timer() {

@@ -2,6 +2,7 @@ package io.raftlog.broker.storage;
 
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.runtime.PeriodicTask;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.log.Throttle;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.metadata.LatestMetadata;
@@ -30,7 +31,7 @@ public final class LogMaintenance implements AutoCloseable {
      * The memory for the keys of the partition that is being compacted, at 30 bytes per key. A partition with more keys
      * needs several passes.
      */
-    private static final int COMPACTION_MEMORY_BYTES = 32 << 20;
+    private static final int COMPACTION_MEMORY_BYTES = (int) Math.min(HeapShare.COMPACTION.bytes(), 32 << 20);
     /** The scrubber's read rate, over all partitions together. */
     private static final long SCRUB_BYTES_PER_SECOND = 16 << 20;
 
@@ -56,8 +57,7 @@ public final class LogMaintenance implements AutoCloseable {
             Consumer<Command> reports) {
         NodeConfig.Maintenance settings = config.maintenance();
         this.replicas = replicas;
-        this.retention = new LogRetention(
-                replicas::maintainer, LogPolicies.nodeDefaults(config), settings.producerIdExpiration(), clock);
+        this.retention = new LogRetention(replicas::maintainer, LogPolicies.nodeDefaults(config), clock);
         this.retentionInterval = settings.retentionInterval();
         this.retentionTask = new PeriodicTask("retention", () -> retain(images.latest()));
         CompactionScheduler compactions = new CompactionScheduler(

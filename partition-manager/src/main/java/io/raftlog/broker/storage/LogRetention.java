@@ -5,7 +5,6 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LogMaintainer;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,23 +26,19 @@ final class LogRetention {
 
     private final Function<PartitionId, Optional<LogMaintainer>> maintainers;
     private final Map<String, String> nodeDefaults;
-    private final Duration producerIdExpiration;
+
     private final InstantSource clock;
     /** The last failure of each replica, so that a recurring failure is logged only once. */
     private final Map<PartitionId, String> failing = new HashMap<>();
 
-    /**
-     * @param maintainers finds the maintainer of an open replica
-     * @param producerIdExpiration the idle time after which a producer's state is dropped
-     */
+    /** @param maintainers finds the maintainer of an open replica */
     LogRetention(
             Function<PartitionId, Optional<LogMaintainer>> maintainers,
             Map<String, String> nodeDefaults,
-            Duration producerIdExpiration,
             InstantSource clock) {
         this.maintainers = maintainers;
         this.nodeDefaults = Map.copyOf(nodeDefaults);
-        this.producerIdExpiration = producerIdExpiration;
+
         this.clock = clock;
     }
 
@@ -57,13 +52,10 @@ final class LogRetention {
         }
     }
 
-    /** Applies retention and expires idle producers on every replica. */
+    /** Applies retention on every replica. */
     void run(MetadataImage image) {
         long nowMs = clock.millis();
-        forEachReplica(image, maintainer -> {
-            maintainer.expireProducers(System.nanoTime(), producerIdExpiration);
-            maintainer.applyRetention(nowMs);
-        });
+        forEachReplica(image, maintainer -> maintainer.applyRetention(nowMs));
     }
 
     /** Deletes segments below the log start offset that the Raft log no longer refers to. */

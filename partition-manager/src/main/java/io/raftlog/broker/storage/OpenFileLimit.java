@@ -28,8 +28,13 @@ public record OpenFileLimit(long max, long open) {
      */
     private static final int PER_IDLE_REPLICA = 5;
 
-    /** The descriptors budgeted per replica, including one for a second segment. */
+    /** The descriptors budgeted per replica, including one for the cache of sealed segments. */
     private static final int PER_REPLICA = PER_IDLE_REPLICA + 1;
+
+    private static final int PER_SEGMENT = 2;
+
+    /** An open file also takes about 500 bytes of heap. */
+    private static final int MAX_SEALED_SEGMENTS = 2_048;
 
     public static OpenFileLimit now() {
         return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
@@ -43,6 +48,11 @@ public record OpenFileLimit(long max, long open) {
      */
     public int replicas() {
         return (int) Math.max(1, Math.min(Integer.MAX_VALUE, (max - RESERVED - sockets()) / PER_REPLICA));
+    }
+
+    /** Returns how many sealed segments of all replicas together may have their files open while nobody reads them. */
+    public int sealedSegments() {
+        return Math.min(MAX_SEALED_SEGMENTS, Math.max(1, replicas() / PER_SEGMENT));
     }
 
     /** Returns how many connections all ports together may accept. Replicas never count on these descriptors. */

@@ -1,6 +1,8 @@
 package io.raftlog.broker.storage;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.raftlog.budget.HeapShare;
+import io.raftlog.budget.NodeBudgets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
@@ -30,14 +32,11 @@ public record ReplicaCapacity(int replicas, String limit) {
     /** The threads reserved for the node itself and for clients. */
     private static final int OTHER_THREADS = 250;
 
-    /** The heap budgeted per replica. About 80 KiB were measured with 1,000 idle replicas. */
-    private static final long HEAP_PER_REPLICA = 128 << 10;
+    /** The heap budgeted per replica, including some entries of its Raft log. */
+    private static final long HEAP_PER_REPLICA = NodeBudgets.IDLE_REPLICA_BYTES + (8 << 10);
 
     /** The memory budgeted per replica, most of which is thread stacks. About 600 KiB were measured. */
     private static final long MEMORY_PER_REPLICA = 600 << 10;
-
-    /** Replicas may take a third of the heap, because callers may hold up to two thirds. */
-    private static final int HEAP_DIVISOR = 3;
 
     /** Replicas may take half of the memory. The rest is for the heap and the page cache. */
     private static final int MEMORY_DIVISOR = 2;
@@ -103,7 +102,7 @@ public record ReplicaCapacity(int replicas, String limit) {
                                 atLeastOne((threads - OTHER_THREADS) / THREADS_PER_REPLICA),
                                 threads + " threads (TasksMax= of its systemd unit, or the container's limit of pids)"),
                         new ReplicaCapacity(
-                                atLeastOne(heap / HEAP_DIVISOR / HEAP_PER_REPLICA),
+                                atLeastOne(HeapShare.REPLICAS.bytes(heap) / HEAP_PER_REPLICA),
                                 (heap >> 20) + " MiB of heap (-Xmx in RAFTLOG_JAVA_OPTS)"),
                         new ReplicaCapacity(
                                 atLeastOne(memory / MEMORY_DIVISOR / MEMORY_PER_REPLICA),

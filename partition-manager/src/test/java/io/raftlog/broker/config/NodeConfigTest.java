@@ -3,6 +3,7 @@ package io.raftlog.broker.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.raftlog.budget.HeapShare;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -24,6 +25,27 @@ class NodeConfigTest {
 
     @TempDir
     private Path folder;
+
+    @Test
+    void theDefaultLimitsFitIntoTheirSharesOfTheHeap() throws NodeStartException {
+        NodeConfig config = NodeConfig.of(Map.of(
+                "cluster.id",
+                "c",
+                "node.id",
+                "1",
+                "kafka.listen",
+                "127.0.0.1:0",
+                "data.dir",
+                "unused",
+                "cluster.nodes",
+                "1@127.0.0.1:9501"));
+        GroupLimits groups = config.timing().groups().limits();
+
+        assertThat(groups.maxGroupBytes()).isLessThanOrEqualTo(HeapShare.GROUPS.bytes());
+        assertThat(groups.maxOffsetBytes()).isLessThanOrEqualTo(HeapShare.OFFSETS.bytes());
+        assertThat(config.transactions().maxBytes()).isLessThanOrEqualTo(HeapShare.TRANSACTIONS.bytes());
+        assertThat((long) config.kafka().orElseThrow().maxRequestBytes()).isEqualTo(HeapShare.LARGEST_REQUEST.bytes());
+    }
 
     @Test
     void unsetKeysHaveTheirDefaults() throws Exception {

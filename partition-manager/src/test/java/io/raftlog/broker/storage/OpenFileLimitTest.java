@@ -33,9 +33,10 @@ class OpenFileLimitTest {
     }
 
     @Test
-    void replicasStillFitWhenAllConnectionsAreOpen() {
+    void replicasStillFitWhenAllConnectionsAndCachedSegmentsAreOpen() {
         for (int max = 200; max < 5_000; max += 7) {
-            OpenFileLimit limit = new OpenFileLimit(max, 80 + new OpenFileLimit(max, 0).sockets());
+            var empty = new OpenFileLimit(max, 0);
+            OpenFileLimit limit = new OpenFileLimit(max, 80 + empty.sockets() + 2L * empty.sealedSegments());
 
             assertThatCode(() -> limit.requireRoomFor(limit.replicas())).doesNotThrowAnyException();
         }

@@ -19,7 +19,7 @@ class ReplicaCapacityTest {
         assertThat(of(1_960, MANY, LARGE).limit()).startsWith("1960 open files").contains("ulimit -n");
         assertThat(of(MANY, 2_050, LARGE).replicas()).isEqualTo(300);
         assertThat(of(MANY, 2_050, LARGE).limit()).startsWith("2050 threads").contains("TasksMax");
-        assertThat(of(MANY, MANY, 128 << 20).replicas()).isEqualTo(341);
+        assertThat(of(MANY, MANY, 128 << 20).replicas()).isEqualTo(336);
         assertThat(of(MANY, MANY, 128 << 20).limit())
                 .startsWith("128 MiB of heap")
                 .contains("-Xmx");
@@ -44,10 +44,10 @@ class ReplicaCapacityTest {
     }
 
     @Test
-    void replicasTakeAThirdOfTheHeapAndHalfOfTheMemory() {
+    void replicasTakeTheirShareOfTheHeapAndHalfOfTheMemory() {
         ReplicaCapacity container = ReplicaCapacity.of(new OpenFileLimit(MANY, 100), MANY, LARGE, 1_200 << 20);
 
-        assertThat(of(MANY, MANY, 384 << 20).replicas()).isEqualTo(1_024);
+        assertThat(of(MANY, MANY, 384 << 20).replicas()).isEqualTo(1_008);
         assertThat(container.replicas()).isEqualTo(1_024);
         assertThat(container.limit()).startsWith("1200 MiB of memory");
     }

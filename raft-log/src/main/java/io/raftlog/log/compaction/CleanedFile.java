@@ -2,11 +2,12 @@ package io.raftlog.log.compaction;
 
 import io.raftlog.log.AbortedTransaction;
 import io.raftlog.log.BatchSpan;
+import io.raftlog.log.LogSettings;
 import io.raftlog.log.Segment;
 import io.raftlog.log.SegmentFiles;
 import io.raftlog.log.SegmentIndexes;
 import io.raftlog.log.disk.Disk;
-import io.raftlog.log.disk.DiskFile;
+import io.raftlog.log.disk.FileCache.CachedFile;
 import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
@@ -28,7 +29,7 @@ final class CleanedFile {
 
     private final Disk disk;
     private final SegmentFiles files;
-    private final DiskFile file;
+    private final CachedFile file;
     private final SegmentIndexes indexes;
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
     private int size;
@@ -39,7 +40,7 @@ final class CleanedFile {
     private long gapTo;
     private int gapEpoch = RecordBatch.NO_LEADER_EPOCH;
 
-    private CleanedFile(Disk disk, SegmentFiles files, DiskFile file, int indexIntervalBytes) {
+    private CleanedFile(Disk disk, SegmentFiles files, CachedFile file, int indexIntervalBytes) {
         this.disk = disk;
         this.files = files;
         this.file = file;
@@ -48,9 +49,10 @@ final class CleanedFile {
         this.gapTo = files.baseOffset();
     }
 
-    static CleanedFile create(Disk disk, SegmentFiles files, int indexIntervalBytes) throws IOException {
+    static CleanedFile create(Disk disk, SegmentFiles files, LogSettings settings) throws IOException {
         disk.delete(files.cleaned());
-        return new CleanedFile(disk, files, disk.create(files.cleaned()), indexIntervalBytes);
+        CachedFile file = settings.files().add(disk, files.log(), disk.create(files.cleaned()));
+        return new CleanedFile(disk, files, file, settings.indexIntervalBytes());
     }
 
     /** Appends a batch that begins where the previous one ended. Its bytes are copied. */

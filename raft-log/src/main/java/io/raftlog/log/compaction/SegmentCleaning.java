@@ -65,8 +65,7 @@ final class SegmentCleaning {
             return;
         }
         SegmentFiles files = group.get(0).segment().files();
-        CleanedFile cleaned =
-                CleanedFile.create(log.disk(), files, log.settings().indexIntervalBytes());
+        CleanedFile cleaned = CleanedFile.create(log.disk(), files, log.settings());
         boolean replaced = false;
         try {
             long lastModifiedMs = -1;

@@ -22,12 +22,14 @@ public final class Checkpointer implements AutoCloseable {
     private static final long CHECK_INTERVAL_MS = 200;
 
     private final RaftLogPolicy policy;
+    private final RaftLogMemory memory;
     private final Set<LongConsumer> checks = ConcurrentHashMap.newKeySet();
     private final ScheduledExecutorService thread =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-checkpoints"));
 
     public Checkpointer(RaftLogPolicy policy) {
         this.policy = policy;
+        this.memory = new RaftLogMemory(policy.heapBytes());
     }
 
     public void start() {
@@ -38,8 +40,12 @@ public final class Checkpointer implements AutoCloseable {
         return policy;
     }
 
+    public RaftLogMemory memory() {
+        return memory;
+    }
+
     public GroupCheckpoints of(ReplicatedStateMachine machine, RatisGroup group, Path raftLogDirectory) {
-        return new GroupCheckpoints(machine, group, new RaftLogFiles(raftLogDirectory), policy);
+        return new GroupCheckpoints(machine, group, new RaftLogFiles(raftLogDirectory), policy, memory);
     }
 
     /**
@@ -62,6 +68,7 @@ public final class Checkpointer implements AutoCloseable {
 
     public void runChecks() {
         checks.forEach(check -> check.accept(System.nanoTime()));
+        memory.update();
     }
 
     /**

@@ -2,6 +2,7 @@ package io.raftlog.raft.checkpoint;
 
 import io.raftlog.raft.Checkpoint;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.ratis.RatisGroup;
@@ -32,9 +33,14 @@ public final class GroupCheckpoints {
     private final RatisGroup group;
     private final RaftLogFiles files;
     private final RaftLogPolicy policy;
+    private final RaftLogMemory memory;
     private final RaftLogPurge purge;
     /** Size of the commands applied since the last checkpoint was started. */
     private final AtomicLong bytesSinceCheckpoint = new AtomicLong();
+
+    private final AtomicLong entriesSinceCheckpoint = new AtomicLong();
+    /** The index of the first entry in the Raft log. */
+    private volatile long firstIndex;
 
     private volatile TermIndex last = TermIndex.INITIAL_VALUE;
     private long lastAttemptNanos;
@@ -45,11 +51,17 @@ public final class GroupCheckpoints {
     /** Guarded by {@code this}. */
     private boolean closed;
 
-    GroupCheckpoints(ReplicatedStateMachine machine, RatisGroup group, RaftLogFiles files, RaftLogPolicy policy) {
+    GroupCheckpoints(
+            ReplicatedStateMachine machine,
+            RatisGroup group,
+            RaftLogFiles files,
+            RaftLogPolicy policy,
+            RaftLogMemory memory) {
         this.machine = machine;
         this.group = group;
         this.files = files;
         this.policy = policy;
+        this.memory = memory;
         this.purge = new RaftLogPurge(machine, group, files, policy);
     }
 
@@ -72,6 +84,7 @@ public final class GroupCheckpoints {
                                     + ": the entries in between are missing"));
         }
         last = restored;
+        firstIndex = first.orElse(restored.getIndex() + 1);
         lastAttemptNanos = nowNanos;
         return restored;
     }
@@ -80,7 +93,9 @@ public final class GroupCheckpoints {
     public synchronized TermIndex seedInstalled() {
         EntryPosition position = machine.restored().orElseThrow();
         bytesSinceCheckpoint.set(0);
+        entriesSinceCheckpoint.set(0);
         last = TermIndex.valueOf(position.term(), position.index());
+        firstIndex = position.index() + 1;
         notified = false;
         return last;
     }
@@ -93,6 +108,7 @@ public final class GroupCheckpoints {
     /** Called by the apply thread after each command. */
     public void applied(int commandBytes) {
         bytesSinceCheckpoint.addAndGet(commandBytes);
+        entriesSinceCheckpoint.incrementAndGet();
     }
 
     /** Takes a checkpoint and purges the Raft log, if due. */
@@ -100,15 +116,26 @@ public final class GroupCheckpoints {
         if (!group.isRunning()) {
             return;
         }
+        // The metadata group is exempt: there is only one, and its checkpoints are large.
+        boolean bounded = machine instanceof LogBackedStateMachine;
+        if (bounded) {
+            memory.count(last.getIndex() + 1 - firstIndex + entriesSinceCheckpoint.get());
+        }
         try {
             if (!notified) {
                 purge.notifyStateMachine();
                 notified = true;
             }
-            if (bytesSinceCheckpoint.get() >= policy.segmentBytes() || nowNanos - lastAttemptNanos >= delayNanos()) {
+            if (bytesSinceCheckpoint.get() >= policy.segmentBytes()
+                    || (bounded && entriesSinceCheckpoint.get() >= memory.maxEntriesPerFile())
+                    || nowNanos - lastAttemptNanos >= delayNanos()) {
                 lastAttemptNanos = nowNanos;
                 take();
-                boolean purged = purge.purgeUpTo(last.getIndex(), nowNanos);
+                long lagBytes = bounded ? Math.min(policy.lagBytes(), memory.maxLagBytes()) : policy.lagBytes();
+                boolean purged = purge.purgeUpTo(last.getIndex(), lagBytes, nowNanos);
+                if (purged) {
+                    firstIndex = files.firstIndex().orElse(firstIndex);
+                }
                 retryNanos = purged || !machine.awaitsPurge() ? 0 : 2 * delayNanos();
             }
         } catch (IOException | UncheckedIOException e) {
@@ -132,6 +159,7 @@ public final class GroupCheckpoints {
             return;
         }
         bytesSinceCheckpoint.set(0);
+        entriesSinceCheckpoint.set(0);
         Optional<Checkpoint> checkpoint = machine.checkpoint();
         if (checkpoint.isPresent() && checkpoint.get().applied().index() > last.getIndex()) {
             checkpoint.get().write();

@@ -48,9 +48,10 @@ final class RaftLogPurge {
      * Purges the closed files that neither the state machine nor a lagging member needs.
      *
      * @param checkpoint last entry included in a durable checkpoint
+     * @param lagBytes how much of the log is kept for lagging members
      * @return whether anything was purged
      */
-    boolean purgeUpTo(long checkpoint, long nowNanos) throws IOException {
+    boolean purgeUpTo(long checkpoint, long lagBytes, long nowNanos) throws IOException {
         RaftServer.Division division = group.division();
         RaftLog log = division.getRaftLog();
         List<PurgePlan.Segment> closed = files.closed();
@@ -59,7 +60,7 @@ final class RaftLogPurge {
         long neededFrom = Math.min(
                 log.getNextIndex() - 1,
                 Math.max(minCommitIndex(division), abandonedThrough(closed, purgeable, log, nowNanos) + 1));
-        OptionalLong upTo = PurgePlan.upTo(closed, purgeable, neededFrom, policy.lagBytes());
+        OptionalLong upTo = PurgePlan.upTo(closed, purgeable, neededFrom, lagBytes);
         if (upTo.isEmpty()) {
             return false;
         }

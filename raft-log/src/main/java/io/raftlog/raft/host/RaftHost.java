@@ -207,6 +207,16 @@ public final class RaftHost implements AutoCloseable {
         return server;
     }
 
+    /** The estimated heap of all partition replicas and their Raft logs, in bytes. */
+    public long replicaHeapBytes() {
+        return checkpointer.memory().usedBytes();
+    }
+
+    /** The bytes of entry data that all groups keep in memory. */
+    public long unreplicatedBytes() {
+        return machines.unreplicatedBytes();
+    }
+
     private boolean confirmsVote(RaftGroupId groupId, long term, RaftPeerId votedFor) throws IOException {
         return ((RatisStateMachine) server.getDivision(groupId).getStateMachine()).confirmsVote(term, votedFor);
     }

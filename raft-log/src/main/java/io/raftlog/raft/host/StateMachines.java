@@ -66,6 +66,10 @@ final class StateMachines implements AutoCloseable {
                         config.clusterLevel());
     }
 
+    long unreplicatedBytes() {
+        return unreplicated.get();
+    }
+
     @Override
     public void close() {
         reads.shutdown();

@@ -1,10 +1,12 @@
 package io.raftlog.raft.machine;
 
+import io.raftlog.budget.HeapShare;
 import io.raftlog.raft.DamagedEntryException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.checkpoint.Checkpointer;
+import io.raftlog.raft.checkpoint.RaftLogMemory;
 import io.raftlog.raft.gate.DurableMark;
 import io.raftlog.raft.ratis.Bytes;
 import java.io.IOException;
@@ -32,7 +34,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
      * The maximum size of the entry data cached for lagging followers. Beyond it, data is read from the state machine's
      * files.
      */
-    private static final long MAX_UNREPLICATED_BYTES = 32 << 20;
+    private static final long MAX_UNREPLICATED_BYTES = HeapShare.UNREPLICATED.bytes();
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
@@ -50,8 +52,11 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     private final DataFlusher flusher;
     private final UnreplicatedData recent;
     private final long segmentDataBytes;
+    private final RaftLogMemory memory;
     /** The bytes of data that the entries in the Raft log's open file refer to. Guarded by the log's lock. */
     private long dataInFile;
+    /** The entries in the open file that this process has appended. Guarded by the log's lock. */
+    private long entriesInFile;
 
     public RatisLogBackedStateMachine(
             LogBackedStateMachine machine,
@@ -67,6 +72,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
         this.flusher = new DataFlusher(shared.forces(), System::nanoTime);
         this.recent = new UnreplicatedData(shared.unreplicated(), MAX_UNREPLICATED_BYTES);
         this.segmentDataBytes = checkpointer.policy().segmentDataBytes();
+        this.memory = checkpointer.memory();
     }
 
     @Override
@@ -98,16 +104,20 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
 
     /**
      * Called under the log's lock before an entry is appended. Rolls the Raft log to a new file if the open file refers
-     * to too much data, or if the state machine requests a roll. Data can be deleted only after the file that refers to
-     * it is purged.
+     * to too much data or has too many entries, or if the state machine requests a roll. Data can be deleted only after
+     * the file that refers to it is purged.
      */
     private void beforeAppend(StateMachineLogEntryProto entry) {
         int data = entry.getStateMachineEntry().getStateMachineData().size();
-        if (dataInFile >= segmentDataBytes || (data == 0 && machine.beginsLogFile(Bytes.buffer(entry.getLogData())))) {
+        if (dataInFile >= segmentDataBytes
+                || entriesInFile >= memory.maxEntriesPerFile()
+                || (data == 0 && machine.beginsLogFile(Bytes.buffer(entry.getLogData())))) {
             group().endLogFile();
             dataInFile = 0;
+            entriesInFile = 0;
         }
         dataInFile += data;
+        entriesInFile++;
     }
 
     private void checkData(TransactionContext transaction) throws StateMachineException {

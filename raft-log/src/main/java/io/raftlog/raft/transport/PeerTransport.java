@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
@@ -80,7 +81,9 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     private static final Duration CALL_THREAD_KEEP_ALIVE = Duration.ofSeconds(10);
 
-    private static final long MAX_IN_FLIGHT_BYTES = 16 << 20;
+    /** The limit for each peer. The appends of two leaders fit into a follower's pool without its reserve. */
+    private static final long MAX_IN_FLIGHT_BYTES = Math.min(16 << 20, HeapShare.PEER_FRAMES.bytes() * 7 / 16);
+
     private static final long MAX_CATCH_UP_BYTES = 4 << 20;
     /** Size of the largest message to another node. */
     public static final int MAX_MESSAGE_BYTES = 18 << 20;

@@ -5,10 +5,13 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The local file system with hooks, for code that also uses {@code Files} and so cannot run on a {@link SimulatedDisk}. */
 public class ForwardingDisk implements Disk {
     private final Disk disk = new LocalDisk();
+    private final Set<DiskFile> open = ConcurrentHashMap.newKeySet();
 
     /** A hook that is called before every mutating or syncing operation. */
     protected void beforeChange() throws IOException {}
@@ -18,6 +21,11 @@ public class ForwardingDisk implements Disk {
      * power failure.
      */
     protected void onForce() throws IOException {}
+
+    /** The number of files that are open now. */
+    public int openFiles() {
+        return open.size();
+    }
 
     @Override
     public void createDirectories(Path directory) throws IOException {
@@ -64,6 +72,7 @@ public class ForwardingDisk implements Disk {
 
         ForwardingFile(DiskFile file) {
             this.file = file;
+            open.add(file);
         }
 
         @Override
@@ -96,6 +105,7 @@ public class ForwardingDisk implements Disk {
 
         @Override
         public void close() throws IOException {
+            open.remove(file);
             file.close();
         }
     }

@@ -2,6 +2,7 @@ package io.raftlog.raft.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.budget.HeapShare;
 import io.raftlog.raft.DamagedEntryException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.PlainLogMachine;
@@ -126,8 +127,9 @@ class RatisLogBackedStateMachineTest {
     @Test
     void allGroupsTogetherStayBelowTheNodesMemoryLimit() throws Exception {
         ByteString mebibyte = ByteString.copyFrom(new byte[1 << 20]);
+        long limit = HeapShare.UNREPLICATED.bytes();
         long peak = 0;
-        for (int group = 0; group < 50; group++) {
+        for (int group = 0; group <= limit / (7 << 20) + 2; group++) {
             var machine = new DrivenMachine(folder, new Files(), checkpointer, unreplicated);
             // One follower is down.
             machine.lead(1, 8);
@@ -137,7 +139,7 @@ class RatisLogBackedStateMachineTest {
             }
         }
 
-        assertThat(peak).isEqualTo(32 << 20);
+        assertThat(peak).isBetween(limit - mebibyte.size(), limit);
     }
 
     @Test

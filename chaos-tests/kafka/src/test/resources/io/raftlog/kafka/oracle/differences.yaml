@@ -23,7 +23,7 @@
 
 - subject: lists in a request
   kafka: accepts a million entries in each list, and answers every repetition of a group, a config resource, a transactional id or a partition's offset or producers
-  raftlog: closes the connection above 100,000 entries in a request (fewer in one above 1.5 MB, but at least 10,000) or 32,768 in one list, and if a response would exceed a sixteenth of the heap. It answers only the first few repetitions, describes the configs of at most 2,000 groups at a time, and creates at most 100 topics for one `Metadata` request. It also closes the connection if invalid UTF-8 makes a string longer than 32,767 bytes
+  raftlog: closes the connection above 100,000 entries in a request (fewer in one above 1.5 MB, but at least 10,000) or 32,768 in one list, and if a response would exceed about a sixteenth of the heap. It answers only the first few repetitions, describes the configs of at most 2,000 groups at a time, and creates at most 100 topics for one `Metadata` request. It also closes the connection if invalid UTF-8 makes a string longer than 32,767 bytes
   reason: a small request must not exhaust the heap ([design](design/budgets.md#requests-that-have-arrived))
 
 - subject: regular expressions
@@ -40,7 +40,7 @@
 
 - subject: maximum batch size
   kafka: is `max.message.bytes`, with no limit before compression
-  raftlog: is at most 16 MiB, and 64 MiB before compression, regardless of the setting. A larger batch gets `MESSAGE_TOO_LARGE`
+  raftlog: is at most 16 MiB, and 64 MiB before compression, regardless of the setting. A larger batch gets `MESSAGE_TOO_LARGE`. One snappy block, which is the whole batch for librdkafka, has at most 16 MiB before compression, or gets `INVALID_RECORD`
   reason: a batch is one Raft entry, and compaction and raftlog's consumer hold all its records in memory
   matches:
     - {api: Produce, field: '.*-limit_(batch|records)\b.*\.errorCode', kafka: NONE, raftlog: MESSAGE_TOO_LARGE, diverges: true}
@@ -312,12 +312,12 @@
 
 - subject: number of groups, committed offsets and members
   kafka: has no limit
-  raftlog: "`group.max.groups`, `group.max.offsets`, `group.max.members`. With 4 GiB of heap they are half a million, two million and 100,000. Exceeding one of the first two returns `POLICY_VIOLATION`, unless an idle group can be evicted"
+  raftlog: "`group.max.groups`, `group.max.offsets`, `group.max.members`. With 4 GiB of heap they are 140,000, 700,000 and 100,000. Exceeding one of the first two returns `POLICY_VIOLATION`, unless an idle group can be evicted"
   reason: all of them are in memory
 
 - subject: memory of groups
   kafka: has no limit
-  raftlog: returns `POLICY_VIOLATION` for new groups and members above `group.max.bytes`, a sixth of the heap, and for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks
+  raftlog: returns `POLICY_VIOLATION` for new groups and members above `group.max.bytes`, which follows the heap, and for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks
   reason: members choose the size of their subscriptions and metadata
 
 - subject: "`group.initial.rebalance.delay.ms`, `consumer.assignment.interval.ms`"
@@ -346,12 +346,12 @@
 
 - subject: unused transactional ids
   kafka: keeps all for seven days
-  raftlog: keeps them as long, up to `transactional.ids.max.bytes`, which is about 220,000 ids by default, and fewer with less than 1 GiB of heap. Above that, the oldest ids of the Flink job with the most ids are evicted
+  raftlog: keeps them as long, up to `transactional.ids.max.bytes`, which by default is about 170,000 ids with 4 GiB of heap, and 7,000 with 384 MiB. Above that, the oldest ids of the Flink job with the most ids are evicted
   reason: every node has them in its heap ([design](design/transactions.md#expiration))
 
 - subject: producers of a partition
   kafka: tracks any number, each for a day
-  raftlog: tracks up to `partition.max.producers`, 250,000 by default, and rejects further producers. The limit is lower while the producers of all partitions take a sixth of the heap. Above 8,192, idle producers expire after 15 minutes
+  raftlog: tracks up to `partition.max.producers`, 250,000 by default, and rejects further producers. The limit is lower with a small heap, or while a node's heap for producers is scarce. Then, and above 8,192, idle producers expire after 15 minutes
   reason: they are in the heap and in each checkpoint ([design](design/write-path.md#producer-state))
 
 - subject: an unknown producer whose batch has a sequence above 0

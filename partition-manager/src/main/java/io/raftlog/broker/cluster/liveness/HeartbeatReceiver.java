@@ -104,7 +104,8 @@ final class HeartbeatReceiver implements AutoCloseable {
                 heartbeat.getMetadataVersion(),
                 new ReportedLeaders.Report(first, epochs),
                 kafkaAddresses,
-                heartbeat.getNewestLevel());
+                heartbeat.getNewestLevel(),
+                heartbeat.getProducerLimit());
     }
 
     @Override

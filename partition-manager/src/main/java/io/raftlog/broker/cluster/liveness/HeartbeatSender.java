@@ -64,7 +64,8 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
                 .setTakesNoRecords(beat.takesNoRecords())
                 .setTimeMs(beat.timeMs())
                 .setMetadataVersion(beat.metadataVersion())
-                .setNewestLevel(beat.newestLevel());
+                .setNewestLevel(beat.newestLevel())
+                .setProducerLimit(beat.producerLimit());
         beat.kafkaAddresses().forEach((name, address) -> heartbeat.putKafkaAddresses(name, address.toString()));
         Map<PartitionId, Integer> epochs = beat.leads().epochs();
         epochs.forEach((partition, epoch) -> {

@@ -101,6 +101,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     public void watch(Set<Integer> nodes) {
         Set<Integer> others = nodes.stream().filter(node -> node != self).collect(Collectors.toUnmodifiableSet());
         clusterClock.retain(others);
+        lastBeats.keySet().retainAll(others);
         submit(() -> {
             detector.monitor(others, clock.nowMs());
             links.watch(others, this);
@@ -159,6 +160,16 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     public int newestLevel(int node) {
         PeerLinks.Beat last = lastBeats.get(node);
         return last == null || suspects(node) ? 0 : last.newestLevel();
+    }
+
+    /** The lowest limit of producers for each partition that an unsuspected node has announced. */
+    public int producerLimit() {
+        return lastBeats.entrySet().stream()
+                .filter(last -> !suspects(last.getKey()))
+                .mapToInt(last -> last.getValue().producerLimit())
+                .filter(limit -> limit > 0)
+                .min()
+                .orElse(Integer.MAX_VALUE);
     }
 
     /** Handles a pre-vote request of another node. */

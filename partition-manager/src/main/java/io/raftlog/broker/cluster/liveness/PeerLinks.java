@@ -22,6 +22,7 @@ public interface PeerLinks extends AutoCloseable {
      * @param leads the partitions that the node leads
      * @param kafkaAddresses the advertised address of each of the node's Kafka listeners, by name
      * @param newestLevel the highest cluster level that the node supports
+     * @param producerLimit the number of producers for each partition that the node has room for
      */
     record Beat(
             long incarnation,
@@ -30,7 +31,8 @@ public interface PeerLinks extends AutoCloseable {
             long metadataVersion,
             ReportedLeaders.Report leads,
             Map<String, NodeAddress> kafkaAddresses,
-            int newestLevel) {}
+            int newestLevel,
+            int producerLimit) {}
 
     /** Receives the events of the heartbeat streams. Called from any thread, in order for each node. */
     interface Listener {

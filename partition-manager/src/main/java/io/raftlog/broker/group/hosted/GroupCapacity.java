@@ -166,13 +166,13 @@ final class GroupCapacity {
     /** Throws {@link RequestException} unless existing groups may grow by this much. A small request always may. */
     void requireRoomToGrow(long bytes) {
         if (bytes > SMALL_REQUEST_BYTES) {
-            requireBytes(bytes, hardLimit());
+            requireBytes(bytes, limits.hardLimitBytes());
         }
     }
 
     /** Throws {@link RequestException} unless there is room for offsets in an open transaction. */
     void requireRoomForPendingOffsets() {
-        requireBytes(1, hardLimit());
+        requireBytes(1, limits.hardLimitBytes());
     }
 
     /**
@@ -189,7 +189,7 @@ final class GroupCapacity {
         if (isScarce()) {
             long growth = index.costs().growth(result.records());
             if (growth > 0) {
-                requireBytes(growth, hardLimit());
+                requireBytes(growth, limits.hardLimitBytes());
             }
         }
     }
@@ -244,8 +244,11 @@ final class GroupCapacity {
         return index.costs().bytes() + timer.bytes() + countedBytes + uncountedBytes;
     }
 
-    private long hardLimit() {
-        return limits.bytes() + limits.bytes() / 4;
+    HostedGroups.Usage usage() {
+        countClassicMembers();
+        return new HostedGroups.Usage(
+                usedBytes() + (long) GroupLimits.GROUP_BYTES * libraryGroups.count(),
+                (long) GroupLimits.OFFSET_BYTES * index.offsetCount());
     }
 
     /** Eviction starts at 90% of the limit, so that idle groups go before anything is refused. */

@@ -63,6 +63,11 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     private static final int MAX_IN_FLIGHT = 20_000;
     private static final int MAX_QUEUED_SCANS = 2_000;
 
+    /** The estimated heap of the groups, and of their offsets, in bytes. */
+    record Usage(long groupBytes, long offsetBytes) {
+        private static final Usage NONE = new Usage(0, 0);
+    }
+
     private final GroupSettings settings;
     private final LatestMetadata images;
     private final CoordinatorLifecycle lifecycle;
@@ -71,6 +76,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     private final AtomicInteger inFlight = new AtomicInteger();
     private final AtomicInteger queuedScans = new AtomicInteger();
     private final KeyedExecutor scans;
+    private volatile Usage usage = Usage.NONE;
 
     HostedGroups(
             GroupSettings settings,
@@ -124,6 +130,24 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
 
     GroupSettings settings() {
         return settings;
+    }
+
+    /** The estimated heap of all groups at the previous call; 0 unless this node is the coordinator. */
+    public long groupBytes() {
+        return usage().groupBytes();
+    }
+
+    /** Like {@link #groupBytes}, for the committed offsets. */
+    public long offsetBytes() {
+        return usage().offsetBytes();
+    }
+
+    /** Starts a count, and returns the previous one without waiting. */
+    private Usage usage() {
+        scan(epoch -> epoch.read(
+                        "usage", (operations, end) -> operations.capacity().usage()))
+                .whenComplete((counted, failure) -> usage = failure == null ? counted : Usage.NONE);
+        return usage;
     }
 
     /** Reports a coordinator that cannot start. */

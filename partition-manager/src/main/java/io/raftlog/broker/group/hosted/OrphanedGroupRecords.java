@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * because a topic may be deleted while there is no coordinator, and a coordinator may fail before it has cleaned up.
  *
  * <p>An offset is deleted only if the image has the tombstone of its topic. An unknown topic is not enough, because the
- * image may be older than the commit. Topic ids are never reused, so a tombstone is in every later image.
+ * image may be older than the commit. A tombstone stays for thousands of further deletions, each of which starts a
+ * scan.
  *
  * <p>Confined to the coordinator's thread.
  */

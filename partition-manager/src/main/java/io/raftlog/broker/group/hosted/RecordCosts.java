@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.config.GroupLimits;
 import java.util.List;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
@@ -35,9 +36,6 @@ final class RecordCosts {
 
     /** The expansion of records that consist of small numbers, which become entries of several sets. */
     private static final int NUMBER_EXPANSION = 24;
-
-    /** The part of an offset's cost that {@code group.max.offsets} bounds. Most offsets need no entry here. */
-    private static final int OFFSET_ALLOWANCE = RECORD_BYTES + 384;
 
     private record Pending(long producerId, ApiMessage key) {}
 
@@ -85,8 +83,11 @@ final class RecordCosts {
         return GroupNote.is(record) ? GroupNote.keyOf(record) : record.key();
     }
 
+    /** Most offsets cost nothing here, because {@code group.max.offsets} bounds them. */
     private static long storedCost(CoordinatorRecord record) {
-        return record.key() instanceof OffsetCommitKey ? Math.max(0, cost(record) - OFFSET_ALLOWANCE) : cost(record);
+        return record.key() instanceof OffsetCommitKey
+                ? Math.max(0, cost(record) - GroupLimits.OFFSET_BYTES)
+                : cost(record);
     }
 
     private static long cost(CoordinatorRecord record) {

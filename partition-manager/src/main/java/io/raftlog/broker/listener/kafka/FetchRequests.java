@@ -4,6 +4,7 @@ import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchReply.Fetched;
 import io.raftlog.broker.api.FetchRequest.Target;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.EpochEnd;
@@ -45,8 +46,8 @@ final class FetchRequests extends KafkaEndpoint {
     /** From this version on, an error includes the current leader and its address (KIP-951). */
     private static final short HAS_CURRENT_LEADER = 16;
 
-    /** The maximum number of partitions in all fetch sessions together. Each takes about 200 bytes. */
-    private static final int MAX_SESSION_PARTITIONS = 100_000;
+    /** The heap of a partition in a session, and in two incremental fetches in flight. */
+    private static final long SESSION_PARTITION_BYTES = 512;
 
     /** A partition of a request, and its part of the response. */
     private record Entry(PartitionId id, FetchPartition requested, PartitionData data) {
@@ -60,8 +61,8 @@ final class FetchRequests extends KafkaEndpoint {
     }
 
     private final KafkaBackend backend;
-    private final FetchSessions sessions =
-            new FetchSessions(MAX_SESSION_PARTITIONS, RandomGenerator.getDefault(), System::nanoTime);
+    private final int maxSessionPartitions;
+    private final FetchSessions sessions;
 
     /**
      * The partitions of all incremental fetches in flight. The cache does not bound them, because many connections can
@@ -72,6 +73,13 @@ final class FetchRequests extends KafkaEndpoint {
     FetchRequests(KafkaBackend backend) {
         super(ApiKeys.FETCH);
         this.backend = backend;
+        int listeners = backend.config().kafka().orElseThrow().listeners().size();
+        this.maxSessionPartitions = (int) (HeapShare.FETCH_SESSIONS.bytes() / listeners / SESSION_PARTITION_BYTES);
+        this.sessions = new FetchSessions(maxSessionPartitions, RandomGenerator.getDefault(), System::nanoTime);
+    }
+
+    long sessionBytes() {
+        return SESSION_PARTITION_BYTES * sessions.partitions();
     }
 
     void serveIn(KafkaApis apis) {
@@ -103,7 +111,7 @@ final class FetchRequests extends KafkaEndpoint {
         }
         FetchSession session = (FetchSession) lookup;
         int implied = request.sessionEpoch() > 0 ? session.size() : 0;
-        if (impliedPartitions.get() + implied > 2 * MAX_SESSION_PARTITIONS && implied > 0) {
+        if (impliedPartitions.get() + implied > 2L * maxSessionPartitions && implied > 0) {
             // The client sends a full request next, whose entries count towards the request memory.
             return CompletableFuture.completedFuture(
                     Reply.of(new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));

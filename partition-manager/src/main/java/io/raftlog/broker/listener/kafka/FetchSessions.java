@@ -91,6 +91,11 @@ final class FetchSessions {
         return known != null && known.session() == session ? session.id() : FetchMetadata.INVALID_SESSION_ID;
     }
 
+    /** The weight of all sessions. */
+    synchronized int partitions() {
+        return partitions;
+    }
+
     private int newId() {
         int id = random.nextInt(1, Integer.MAX_VALUE);
         return cache.containsKey(id) ? newId() : id;

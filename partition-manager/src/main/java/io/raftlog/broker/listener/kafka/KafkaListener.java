@@ -24,8 +24,10 @@ public final class KafkaListener implements AutoCloseable {
     private final Channel server;
     private final NodeAddress listen;
     private final EventLoopGroup network;
+    private final FetchRequests fetches;
 
-    private KafkaListener(Channel server, NodeAddress listen, EventLoopGroup network) {
+    private KafkaListener(Channel server, NodeAddress listen, EventLoopGroup network, FetchRequests fetches) {
+        this.fetches = fetches;
         this.server = server;
         this.listen = listen;
         this.network = network;
@@ -39,7 +41,8 @@ public final class KafkaListener implements AutoCloseable {
      */
     public static KafkaListener start(
             NodeAddress listen, InstantSource clock, NodeBudgets budgets, KafkaBackend backend) throws IOException {
-        KafkaApis apis = apis(backend, clock);
+        var fetches = new FetchRequests(backend);
+        KafkaApis apis = apis(backend, fetches, clock);
         int maxRequestBytes = backend.config().kafka().orElseThrow().maxRequestBytes();
         Duration maxIdle = backend.config().limits().maxIdle();
         ClientErrorLog faults = new ClientErrorLog();
@@ -51,10 +54,15 @@ public final class KafkaListener implements AutoCloseable {
                     .pipeline()
                     .addLast(frames, new KafkaConnection(apis, faults, frames, slot, budgets.responses(), maxIdle));
         });
-        return new KafkaListener(server, listen, network);
+        return new KafkaListener(server, listen, network, fetches);
     }
 
-    static KafkaApis apis(KafkaBackend backend, InstantSource clock) {
+    /** The estimated heap of this listener's fetch sessions. */
+    public long fetchSessionBytes() {
+        return fetches.sessionBytes();
+    }
+
+    static KafkaApis apis(KafkaBackend backend, FetchRequests fetches, InstantSource clock) {
         KafkaApis apis =
                 new KafkaApis(backend.api(), () -> backend.metadata().image().level(), backend.executor());
         var creation = new TopicCreation(backend.api(), backend.handlers(), backend.leaders());
@@ -62,7 +70,7 @@ public final class KafkaListener implements AutoCloseable {
         new TransactionRequests(backend).serveIn(apis);
         new TransactionListRequests(backend, clock).serveIn(apis);
         new ProduceRequests(backend).serveIn(apis);
-        new FetchRequests(backend).serveIn(apis);
+        fetches.serveIn(apis);
         new OffsetRequests(backend).serveIn(apis);
         var topics = new TopicRequests(backend, creation);
         topics.serveIn(apis);

@@ -3,6 +3,7 @@ package io.raftlog.broker.listener.kafka;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.ReferenceCountUtil;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.log.StoredBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,8 +28,8 @@ final class ResponseWriter implements Writable {
     /** The limit on the record bytes that are copied into one response. */
     private static final int MAX_COPIED_BYTES = 32 * 1024;
 
-    /** The limit on a response, without the records that are sent from their files. */
-    private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    /** The limit on a response, without the records that are sent from their files. It is in direct memory. */
+    private static final long MAX_BYTES = HeapShare.RESPONSES.bytes() * 3 / 2;
 
     private static final int PART_BYTES = 256;
 
@@ -60,7 +61,7 @@ final class ResponseWriter implements Writable {
         body.addSize(size, cache, version);
         if (size.sizeExcludingZeroCopy() > MAX_BYTES) {
             throw new IllegalArgumentException("the response has " + size.sizeExcludingZeroCopy()
-                    + " bytes, more than a sixteenth of the heap: ask for less at a time");
+                    + " bytes, more than the " + MAX_BYTES + " that the heap allows: ask for less at a time");
         }
         ResponseWriter writer = new ResponseWriter(allocator);
         try {

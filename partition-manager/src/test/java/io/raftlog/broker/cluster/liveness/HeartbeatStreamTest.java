@@ -56,7 +56,8 @@ class HeartbeatStreamTest {
                                 metadataVersion.get(),
                                 new ReportedLeaders.Report(true, leads),
                                 Map.of(),
-                                1)));
+                                1,
+                                77)));
     }
 
     private Liveness watcher(PeerPort port) {
@@ -86,6 +87,7 @@ class HeartbeatStreamTest {
             takesNoRecords.set(true);
             awaitMayLead(watcher, false);
             assertThat(watcher.suspects(WATCHED)).isFalse();
+            assertThat(watcher.producerLimit()).isEqualTo(77);
 
             takesNoRecords.set(false);
             awaitMayLead(watcher, true);
@@ -125,6 +127,7 @@ class HeartbeatStreamTest {
 
             heartbeats.close();
             awaitHealth(watcher, PeerHealth.State.SUSPECTED, "the node is starting or stopping");
+            await().atMost(DEADLINE).until(() -> watcher.producerLimit() == Integer.MAX_VALUE);
             ports.stop(WATCHED);
             awaitHealth(watcher, PeerHealth.State.SUSPECTED, "nothing listens at");
 

@@ -192,9 +192,8 @@ class KafkaPermissionsTest {
             }
         };
         var api = new Api(authorizer, node.gate, meter);
-        return KafkaListener.apis(
-                MemoryBackend.of(node, liveness, () -> new NodeAddress("127.0.0.1", 9092), api),
-                InstantSource.system());
+        KafkaBackend backend = MemoryBackend.of(node, liveness, () -> new NodeAddress("127.0.0.1", 9092), api);
+        return KafkaListener.apis(backend, new FetchRequests(backend), InstantSource.system());
     }
 
     private static List<ApiKeys> served(KafkaApis apis) {

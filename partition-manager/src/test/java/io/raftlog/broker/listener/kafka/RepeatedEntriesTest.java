@@ -84,7 +84,8 @@ class RepeatedEntriesTest {
             var header = new RequestHeader(body.apiKey(), body.version(), "", 0);
             var request = new KafkaRequest(
                     KafkaConnection.contextOf(header, "", InetAddress.getLoopbackAddress()), body, new AppendOrder());
-            Reply reply = KafkaListener.apis(MemoryBackend.of(node, liveness), () -> node.now)
+            KafkaBackend backend = MemoryBackend.of(node, liveness);
+            Reply reply = KafkaListener.apis(backend, new FetchRequests(backend), () -> node.now)
                     .handle(List.of(request))
                     .get(0)
                     .join();

@@ -1,0 +1,129 @@
+package io.raftlog.broker.storage;
+
+import io.raftlog.budget.HeapShare;
+import io.raftlog.partition.PartitionReplica;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.function.IntSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Divides the heap for producers and for segments among the replicas of this node. A batch of 70 bytes can add either,
+ * so a fixed limit for each partition is not enough.
+ *
+ * <p>Only a leader can refuse a producer, but its followers store that producer too. So each node announces its limit
+ * in its heartbeats, and leaders apply the lowest.
+ *
+ * <p>Thread-safe; one thread calls {@link #update}.
+ */
+public final class ReplicaStateLimits {
+    /** The limit while there is no shortage. */
+    public static final int UNLIMITED = Integer.MAX_VALUE;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaStateLimits.class);
+    private static final Duration INTERVAL = Duration.ofMillis(500);
+
+    /** A leader has two copies of each producer. */
+    private static final long PRODUCER_BYTES = 500;
+
+    /** The heap of a segment without its index entries. */
+    private static final long SEGMENT_BYTES = 512;
+
+    private final int maxProducers;
+    private final Duration producerIdExpiration;
+    private final long heap;
+
+    private volatile IntSupplier peersProducerLimit = () -> UNLIMITED;
+    private volatile int ownProducerLimit = UNLIMITED;
+    private volatile int producerLimit;
+    private volatile long producerBytes;
+
+    /**
+     * @param maxProducers the configured limit for one partition
+     * @param heap the maximum heap size in bytes
+     */
+    public ReplicaStateLimits(int maxProducers, Duration producerIdExpiration, long heap) {
+        this.maxProducers = maxProducers;
+        this.producerIdExpiration = producerIdExpiration;
+        this.heap = heap;
+        this.producerLimit = maxProducers;
+    }
+
+    /** @param producerLimit the lowest {@link #ownProducerLimit} of the other nodes */
+    public void watchPeers(IntSupplier producerLimit) {
+        peersProducerLimit = producerLimit;
+    }
+
+    /** The number of producers that a partition may have now. */
+    public int producerLimit() {
+        return producerLimit;
+    }
+
+    /** The number of producers for each partition that this node has room for. */
+    public int ownProducerLimit() {
+        return ownProducerLimit;
+    }
+
+    public long producerBytes() {
+        return producerBytes;
+    }
+
+    public static long segmentBytes(OpenReplicas replicas) {
+        return replicas.replicas().stream()
+                .mapToLong(replica -> SEGMENT_BYTES * replica.segmentCount() + replica.indexBytes())
+                .sum();
+    }
+
+    /** Recomputes the limits, and expires idle producers. Returns the delay until the next call. */
+    public Duration update(OpenReplicas open) {
+        Collection<PartitionReplica> replicas = open.replicas();
+        boolean scarce = countProducers(
+                replicas.stream().mapToInt(PartitionReplica::producerCount).toArray());
+        // The other half of the share is for the indexes.
+        int segmentLimit = fairLimit(
+                replicas.stream().mapToInt(PartitionReplica::segmentCount).toArray(),
+                HeapShare.SEGMENTS.bytes(heap) / 2 / SEGMENT_BYTES);
+        for (PartitionReplica replica : replicas) {
+            replica.maintainer().setSegmentLimit(segmentLimit);
+            try {
+                replica.maintainer().expireProducers(System.nanoTime(), producerIdExpiration, scarce);
+            } catch (IllegalStateException closed) {
+                LOG.debug("partition {} was closed while its producers expired", replica.id(), closed);
+            }
+        }
+        return INTERVAL;
+    }
+
+    /** Returns whether idle producers should expire early. That starts before any partition reaches its limit. */
+    boolean countProducers(int[] counts) {
+        long capacity = HeapShare.PRODUCERS.bytes(heap) / PRODUCER_BYTES;
+        long total = Arrays.stream(counts).asLongStream().sum();
+        int peers = peersProducerLimit.getAsInt();
+        producerBytes = PRODUCER_BYTES * total;
+        ownProducerLimit = fairLimit(counts, capacity);
+        // The fixed half also stops a flood of one partition between two counts.
+        producerLimit = (int) Math.min(Math.min(maxProducers, capacity / 2), Math.min(ownProducerLimit, peers));
+        return total > capacity / 4 || peers != UNLIMITED;
+    }
+
+    /**
+     * Returns the highest count that all replicas can grow to without exceeding the capacity together. Below half of the
+     * capacity there is no limit, so that one replica can use more than an equal share. An equal share of the other
+     * half is always allowed.
+     */
+    static int fairLimit(int[] counts, long capacity) {
+        if (Arrays.stream(counts).asLongStream().sum() <= capacity / 2) {
+            return UNLIMITED;
+        }
+        int[] ascending = Arrays.stream(counts).sorted().toArray();
+        long free = capacity;
+        int growing = ascending.length;
+        while (growing > 1 && ascending[growing - 1] > free / growing) {
+            free -= ascending[--growing];
+        }
+        long guaranteed = Math.max(1, capacity / 2 / counts.length);
+        return (int) Math.min(UNLIMITED, Math.max(guaranteed, free / growing));
+    }
+}

@@ -1,0 +1,84 @@
+package io.raftlog.budget;
+
+import java.util.Locale;
+
+/**
+ * The division of a node's heap. Each share has a size in the smallest supported heap, and a percentage of the heap
+ * beyond that. Neither column adds up to more than the whole, so all shares fit into every heap at once.
+ *
+ * <p>No share depends on the use of another. So nodes with equal heaps have equal limits, and a follower has room for
+ * the state that its leader admits. docs/design/budgets.md explains the numbers.
+ */
+public enum HeapShare {
+    /** Free regions for the garbage collector. It also has the next three shares, except for moments. */
+    HEADROOM(8, 15),
+    /** The overdraft of {@link #REQUESTS}. */
+    LARGEST_REQUEST(32, 0),
+    /** The overdraft of {@link #PEER_FRAMES}. */
+    LARGEST_FRAME(20, 0),
+    /** For each bulk thread a batch of the largest size, one uncompressed block of it, and its rewritten copy. */
+    BULK_THREADS(48, 5),
+    /** Libraries, metrics, the ids of deleted topics, and the Raft log of the metadata. */
+    BASE(20, 1),
+
+    REQUESTS(32, 8),
+    RESPONSES(16, 4),
+    PEER_FRAMES(16, 4),
+    KAFKA_CONNECTIONS(19, 4),
+    GRPC_CONNECTIONS(10, 2),
+    GRPC_CALLS(6, 2),
+    PEER_CONNECTIONS(6, 1),
+    HTTP_CONNECTIONS(1, 0.25),
+
+    /** For each codec thread one uncompressed block. */
+    CODEC_THREADS(8, 3),
+    /** What recompression adds to the batches in flight. */
+    RECOMPRESSION(2, 1),
+    /** The records that leaders keep for slow followers. */
+    UNREPLICATED(8, 2),
+    /** The key table of compaction. */
+    COMPACTION(4, 1),
+
+    /** The objects of replicas, and the entries of their Raft logs. */
+    REPLICAS(63, 13),
+    /** The objects of segments, and their indexes. */
+    SEGMENTS(4, 5),
+    PRODUCERS(13, 6),
+    /** Consumer groups and their members. */
+    GROUPS(22, 7),
+    /** Committed offsets. */
+    OFFSETS(16, 10),
+    /** Transactional ids, and the partitions of open transactions. */
+    TRANSACTIONS(6, 4),
+    /** The settings of topics and groups. */
+    CONFIGS(2, 0.5),
+    FETCH_SESSIONS(2, 1);
+
+    /** The smallest supported heap, in bytes. In a smaller one the shares shrink, but the largest requests do not. */
+    public static final long MIN_HEAP = 384L << 20;
+
+    private final long minBytes;
+    private final double percentBeyond;
+
+    HeapShare(int minMiB, double percentBeyond) {
+        this.minBytes = (long) minMiB << 20;
+        this.percentBeyond = percentBeyond;
+    }
+
+    /** The size of the share in this process' heap. */
+    public long bytes() {
+        return bytes(Runtime.getRuntime().maxMemory());
+    }
+
+    /** @param heap the maximum heap size in bytes */
+    public long bytes(long heap) {
+        return heap < MIN_HEAP
+                ? minBytes * heap / MIN_HEAP
+                : minBytes + (long) ((double) (heap - MIN_HEAP) * percentBeyond / 100);
+    }
+
+    /** The name in the metrics. */
+    public String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

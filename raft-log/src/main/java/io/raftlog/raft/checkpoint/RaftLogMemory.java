@@ -1,0 +1,74 @@
+package io.raftlog.raft.checkpoint;
+
+import io.raftlog.budget.NodeBudgets;
+
+/**
+ * Bounds the heap that the Raft logs of all partitions take. Ratis keeps each entry in memory until its file is closed
+ * and purged, which is megabytes for each partition. The logs may use what idle replicas leave of their share:
+ *
+ * <ul>
+ *   <li>Above half of that capacity, files are closed and checkpoints are taken after fewer entries.
+ *   <li>Above the capacity, each log keeps only an equal share for lagging members, who then need a seed sooner.
+ * </ul>
+ *
+ * <p>Thread-safe; only the checkpoint thread counts.
+ */
+public final class RaftLogMemory {
+    /** The heap of a small entry, with Ratis' index of it. */
+    static final long ENTRY_BYTES = 600;
+
+    private static final long ENTRY_BYTES_ON_DISK = 128;
+
+    /** A new file and its checkpoint take about as many fsyncs as four entries. */
+    static final long MIN_ENTRIES_PER_FILE = 32;
+
+    /** A healthy follower must not need a seed because of the entries that are in flight. */
+    private static final long MIN_LAG_ENTRIES = 128;
+
+    private final long heapBytes;
+    private long countedEntries;
+    private int countedLogs;
+    private volatile long usedBytes;
+    private volatile long maxEntriesPerFile = Long.MAX_VALUE;
+    private volatile long maxLagBytes = Long.MAX_VALUE;
+
+    /** @param heapBytes the heap for all replicas and their Raft logs */
+    RaftLogMemory(long heapBytes) {
+        this.heapBytes = heapBytes;
+    }
+
+    void count(long entriesOfOneLog) {
+        countedEntries += entriesOfOneLog;
+        countedLogs++;
+    }
+
+    /** Sets the limits from the logs that were counted since the last call. */
+    void update() {
+        long idleBytes = countedLogs * NodeBudgets.IDLE_REPLICA_BYTES;
+        long capacity = Math.max(0, heapBytes - idleBytes) / ENTRY_BYTES;
+        long equalShare = capacity / Math.max(1, countedLogs);
+        // Idle logs keep what they have, which is half of the capacity. A busy log has up to two files.
+        maxEntriesPerFile =
+                countedEntries > capacity / 2 ? Math.max(MIN_ENTRIES_PER_FILE, equalShare / 4) : Long.MAX_VALUE;
+        maxLagBytes = countedEntries > capacity
+                ? ENTRY_BYTES_ON_DISK * Math.max(MIN_LAG_ENTRIES, equalShare / 2)
+                : Long.MAX_VALUE;
+        usedBytes = idleBytes + ENTRY_BYTES * countedEntries;
+        countedEntries = 0;
+        countedLogs = 0;
+    }
+
+    /** The estimated heap of all replicas and their Raft logs. */
+    public long usedBytes() {
+        return usedBytes;
+    }
+
+    /** The number of entries after which a log starts a new file, and takes a checkpoint. */
+    public long maxEntriesPerFile() {
+        return maxEntriesPerFile;
+    }
+
+    long maxLagBytes() {
+        return maxLagBytes;
+    }
+}

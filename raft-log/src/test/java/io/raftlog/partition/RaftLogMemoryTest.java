@@ -1,0 +1,40 @@
+package io.raftlog.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.budget.NodeBudgets;
+import io.raftlog.raft.RaftLogPolicy;
+import io.raftlog.tier.Slow;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Slow("three Raft servers")
+class RaftLogMemoryTest {
+    /** Enough for about fifty entries. No other setting of the policy would ever purge one. */
+    private static final long HEAP_BYTES = NodeBudgets.IDLE_REPLICA_BYTES + 30_000;
+
+    private static final RaftLogPolicy POLICY = new RaftLogPolicy(1 << 20, Duration.ofDays(1), 4 << 20, HEAP_BYTES);
+
+    @Test
+    void aRaftLogIsPurgedWhenTheHeapIsScarceEvenIfAMemberIsDown(@TempDir Path directory) {
+        try (ReplicaCluster cluster = ReplicaCluster.started(directory, POLICY)) {
+            int leader = cluster.awaitLeader();
+            cluster.stop(cluster.followerOf(leader));
+
+            await().atMost(ReplicaCluster.DEADLINE)
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> {
+                        cluster.replica(leader).append(Batches.of("x")).join();
+                        return cluster.replica(leader).firstReplicatedOffset() > 1;
+                    });
+
+            // Without the bound, a file has thousands of entries, and the member keeps several files alive.
+            assertThat(cluster.replica(leader).status().orElseThrow().highWatermark())
+                    .isLessThan(5_000);
+            assertThat(cluster.halts()).isEmpty();
+        }
+    }
+}
