@@ -212,8 +212,10 @@ class CallLimitsTest {
     }
 
     @Test
-    void aBatchKeepsItsMemoryAfterADisconnect() throws Exception {
+    void aBatchIsNotEvictedAndKeepsItsMemoryAfterADisconnect() throws Exception {
         serve(LONG_TIMEOUT);
+        Lease rest = budgets.requests().lease(this);
+        rest.resize(budgets.requests().capacity());
         try (RawHttp2 producer = connect(1 << 20)) {
             producer.begin(1, APPEND);
             producer.send(RawHttp2.DATA, 0, 1, RawHttp2.message(number(7)));
@@ -221,9 +223,69 @@ class CallLimitsTest {
         }
         await().atMost(DEADLINE).until(() -> budgets.grpcCalls().usage().open() == 0);
 
+        assertThat(evictionsAfterARefusal()).isZero();
+        rest.release();
         assertThat(budgets.requests().usedBytes()).isPositive();
         quorum.complete(null);
         awaitNothingHeld();
+    }
+
+    @Test
+    void aSlowCallerThatMakesProgressIsNotEvicted() throws Exception {
+        serve(LONG_TIMEOUT);
+        MemoryPool memory = budgets.requests();
+        memory.lease(this).resize(2_100_000);
+        try (RawHttp2 caller = connect(1 << 20)) {
+            // The server's larger flow-control window applies only once it is acknowledged.
+            caller.next(RawHttp2.SETTINGS);
+            caller.send(RawHttp2.SETTINGS, RawHttp2.ACK, 0, new byte[0]);
+            caller.begin(1, ECHO);
+            caller.send(RawHttp2.DATA, 0, 1, beginningOf(1_200_000));
+            for (int check = 0; check < 7; check++) {
+                for (int i = 0; i < 8; i++) {
+                    caller.send(RawHttp2.DATA, 0, 1, new byte[16_000]);
+                }
+                // The response shows that the server has read the earlier frames.
+                caller.call(3 + 2 * check, UNARY, number(1));
+                caller.next(RawHttp2.DATA);
+                assertThat(memory.lease(this).tryAcquire(memory.capacity())).isFalse();
+                checks.remove().run();
+            }
+
+            assertThat(memory.usage().evicted()).isZero();
+            assertThat(memory.usedBytes()).isGreaterThan(3_300_000);
+        }
+    }
+
+    @Test
+    void aControlRequestDoesNotPauseItsConnection() throws Exception {
+        serve(LONG_TIMEOUT);
+        MemoryPool memory = budgets.requests();
+        assertThat(memory.lease(this).reserve(memory.capacity(), 0, () -> {}))
+                .as("the overdraft")
+                .isTrue();
+        memory.lease(this).resize(memory.capacity());
+        try (RawHttp2 caller = connect(1 << 20)) {
+            caller.begin(1, UNARY);
+            caller.send(RawHttp2.DATA, 0, 1, beginningOf(NodeBudgets.CONTROL_REQUEST_BYTES));
+
+            await().atMost(DEADLINE).until(() -> memory.usedBytes() > 2 * memory.capacity());
+            assertThat(memory.usage().waiting()).isZero();
+        }
+    }
+
+    @Test
+    void theResponsesOfAStreamAreCountedUntilTheyAreRead() throws Exception {
+        serve(LONG_TIMEOUT);
+        try (RawHttp2 caller = connect(0)) {
+            caller.begin(1, ECHO);
+            caller.send(RawHttp2.DATA, 0, 1, RawHttp2.message(number(7)));
+            await().atMost(DEADLINE).until(() -> budgets.responses().usedBytes() > 0);
+
+            caller.send(RawHttp2.WINDOW_UPDATE, 0, 1, number(100));
+
+            await().atMost(DEADLINE).until(() -> budgets.responses().usedBytes() == 0);
+        }
     }
 
     private long evictionsAfterARefusal() {

@@ -14,6 +14,7 @@ import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.budget.MemoryPool;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AppendCopiesRequest;
 import io.raftlog.protocol.v1.BrokerGrpc;
@@ -45,6 +46,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -99,6 +101,21 @@ class GrpcListenerTest {
             assertThatThrownBy(() -> server.broker().appendCopies(request.build()))
                     .hasMessageContainingAll("RESOURCE_EXHAUSTED", "repeated or unknown fields");
         }
+    }
+
+    @Test
+    void withoutMemoryOnlyARequestWithManyEntriesIsRefused() {
+        MemoryPool memory = server.node.budgets.requests();
+        memory.lease(this).resize(memory.capacity());
+        var cluster = ClusterGrpc.newBlockingStub(server.channel);
+        IntFunction<GetMetadataRequest> request = topics -> GetMetadataRequest.newBuilder()
+                .addAllTopics(Collections.nCopies(topics, "orders"))
+                .build();
+
+        assertThat(cluster.getMetadata(request.apply(ListEntries.CONTROL)).hasError())
+                .isFalse();
+        assertThatThrownBy(() -> cluster.getMetadata(request.apply(ListEntries.CONTROL + 1)))
+                .hasMessageContainingAll("UNAVAILABLE", "max.in.flight.bytes");
     }
 
     @Test

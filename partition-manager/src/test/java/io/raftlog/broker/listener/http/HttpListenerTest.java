@@ -146,8 +146,17 @@ class HttpListenerTest {
 
     @Test
     void slowCallersAreClosedToAdmitOthers() throws Exception {
+        var requested = new CompletableFuture<Void>();
+        var page = new CompletableFuture<HttpPage>();
+        listener.serve("/slow", () -> {
+            requested.complete(null);
+            return page;
+        });
         List<Socket> open = new ArrayList<>();
-        try {
+        try (Socket waiting = new Socket("127.0.0.1", listener.address().port())) {
+            waiting.setSoTimeout(TIMEOUT_MS);
+            waiting.getOutputStream().write(GOOD.replace("/page", "/slow").getBytes(US_ASCII));
+            requested.join();
             for (int i = 0; i < 300; i++) {
                 open.add(new Socket("127.0.0.1", listener.address().port()));
                 open.get(i).getOutputStream().write('G');
@@ -157,6 +166,8 @@ class HttpListenerTest {
             assertThat(budgets.httpConnections().usage().evicted()).isPositive();
             open.get(0).setSoTimeout(TIMEOUT_MS);
             assertThat(read(open.get(0))).isEmpty();
+            page.complete(HttpPage.text(200, "late"));
+            assertThat(read(waiting)).endsWith("late\n");
         } finally {
             for (Socket socket : open) {
                 socket.close();

@@ -17,6 +17,7 @@ import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.budget.MemoryPool;
+import io.raftlog.budget.SlotPool;
 import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.metadata.RegisteredTopic;
 import java.net.InetAddress;
@@ -199,12 +200,97 @@ class KafkaConnectionTest {
         Producing producing = producing();
         apis.serve(ApiKeys.METADATA, (context, request) -> new CompletableFuture<MetadataResponseData>());
         producing.partition.holdBack = true;
-        connect(memory).writeInbound(producing.request(), metadata(), produce(producing.topic, 0, 300_000));
+        EmbeddedChannel client = connect(memory);
+        client.writeInbound(producing.request(), metadata(), produce(producing.topic, 0, 300_000));
 
         assertThat(memory.lease(this).tryAcquire(memory.capacity())).isFalse();
         runChecks();
 
         assertThat(memory.usage().evicted()).isZero();
+        client.close();
+        producing.partition.release();
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
+    void aSlowProducerThatMakesProgressIsNotEvicted() throws NodeStartException {
+        ByteBuf request = produce(producing().topic, 0, 900_000);
+        EmbeddedChannel client = connect(memory);
+
+        while (request.isReadable()) {
+            client.writeInbound(request.readRetainedSlice(Math.min(50_000, request.readableBytes())));
+            if (!memory.lease(this).tryAcquire(memory.capacity())) {
+                checks.remove().run();
+            }
+        }
+
+        assertThat(errors(client)).containsExactly(Errors.NONE);
+        assertThat(memory.usage().refused()).isGreaterThan(10);
+    }
+
+    @Test
+    void aProducerThatDoesNotReadItsResponseIsEvicted() throws NodeStartException {
+        Producing producing = producing();
+        producing.partition.holdBack = true;
+        EmbeddedChannel client = connect(memory);
+        client.writeInbound(produce(producing.topic, 0, 300_000));
+        client.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
+        producing.partition.release();
+        client.runPendingTasks();
+
+        assertThat(memory.lease(this).tryAcquire(memory.capacity())).isFalse();
+        runChecks();
+        client.runPendingTasks();
+
+        assertThat(client.isOpen()).isFalse();
+    }
+
+    @Test
+    void onlyOneControlRequestOfAConnectionExceedsTheCapacity() {
+        apis.serve(ApiKeys.METADATA, (context, request) -> new CompletableFuture<MetadataResponseData>());
+        MemoryPool small = new MemoryPool(1, 1 << 20, checks::add);
+        assertThat(small.lease(this).reserve(2, 2, () -> {}))
+                .as("the overdraft")
+                .isTrue();
+
+        connect(small).writeInbound(metadata(), metadata());
+
+        assertThat(small.usage().waiting()).isOne();
+    }
+
+    @Test
+    void pipelinedRequestsYieldTheEventLoop() {
+        EmbeddedChannel client = connect(memory);
+        AtomicInteger handled = new AtomicInteger();
+        var handledBeforeOthers = new CompletableFuture<Integer>();
+        apis.serve(ApiKeys.METADATA, (context, request) -> {
+            if (handled.incrementAndGet() == 1) {
+                handledBeforeOthers.completeAsync(handled::get, client.eventLoop());
+            }
+            return CompletableFuture.completedFuture(new MetadataResponseData());
+        });
+
+        client.writeInbound(
+                Stream.generate(KafkaConnectionTest::metadata).limit(50).toArray());
+
+        assertThat(handledBeforeOthers).isCompletedWithValue(16);
+        assertThat(handled.get()).isGreaterThan(16);
+    }
+
+    @Test
+    void aConnectionIsBusyUntilItHasItsResponse() {
+        var response = new CompletableFuture<MetadataResponseData>();
+        apis.serve(ApiKeys.METADATA, (context, request) -> response);
+        var slots = new SlotPool("connections", 10, 1, () -> 0);
+        InetAddress address = InetAddress.getLoopbackAddress();
+        EmbeddedChannel client = connect(memory, slots.admit(address, () -> {}).orElseThrow());
+
+        client.writeInbound(metadata());
+        assertThat(slots.admit(address, () -> {})).isEmpty();
+
+        response.complete(new MetadataResponseData());
+        client.runPendingTasks();
+        assertThat(slots.admit(address, () -> {})).isPresent();
     }
 
     @Test
@@ -249,7 +335,7 @@ class KafkaConnectionTest {
         EmbeddedChannel client = connect(memory);
 
         client.writeInbound(
-                framed(new DescribeLogDirsRequest(new DescribeLogDirsRequestData().setTopics(null), (short) 4)));
+                framed(new DescribeLogDirsRequest(new DescribeLogDirsRequestData().setTopics(null), (short) 1)));
         assertThat(client.outboundMessages()).isEmpty();
 
         tasks.remove().run();
@@ -283,6 +369,11 @@ class KafkaConnectionTest {
                 .isSorted()
                 .startsWith(false)
                 .endsWith(true);
+        long unread = responses.usedBytes();
+        EmbeddedChannel reader = clients.get(clients.size() - 1);
+        reader.pipeline().removeFirst();
+        reader.flushOutbound();
+        assertThat(responses.usedBytes()).as("after one client has read").isLessThan(unread);
         clients.forEach(EmbeddedChannel::close);
         assertThat(responses.usedBytes()).isZero();
         assertThat(memory.usedBytes()).isZero();
@@ -605,7 +696,10 @@ class KafkaConnectionTest {
     }
 
     private EmbeddedChannel connect(MemoryPool shared) {
-        Slot slot = RequestFramesTest.slot();
+        return connect(shared, RequestFramesTest.slot());
+    }
+
+    private EmbeddedChannel connect(MemoryPool shared, Slot slot) {
         RequestFrames frames = new RequestFrames(shared, slot, MAX_REQUEST_BYTES);
         return new EmbeddedChannel(
                 frames,

@@ -3,6 +3,7 @@ package io.raftlog.broker.listener.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.raftlog.broker.listener.kafka.RequestFrames.Frame;
 import io.raftlog.budget.MemoryPool;
@@ -94,6 +95,23 @@ class RequestFramesTest {
                 handled.add(frame);
             }
         }
+    }
+
+    @Test
+    void socketReadsShrinkWhileMemoryIsScarce() {
+        MemoryPool memory = new MemoryPool(1 << 20);
+        var channel = new EmbeddedChannel(new RequestFrames(memory, slot(), MAX_BYTES));
+        var reads = channel.config().getRecvByteBufAllocator().newHandle();
+        // A full read makes Netty enlarge the next one.
+        reads.attemptedBytesRead(reads.guess());
+        reads.lastBytesRead(reads.guess());
+        int plenty = reads.allocate(UnpooledByteBufAllocator.DEFAULT).capacity();
+
+        memory.lease(this).resize(600_000);
+
+        assertThat(reads.allocate(UnpooledByteBufAllocator.DEFAULT).capacity())
+                .isLessThan(plenty)
+                .isEqualTo(NodeBudgets.CONTROL_REQUEST_BYTES);
     }
 
     @Test
