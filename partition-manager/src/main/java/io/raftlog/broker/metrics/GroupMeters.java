@@ -3,6 +3,7 @@ package io.raftlog.broker.metrics;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.v1.PartitionLag;
 import io.raftlog.protocol.v1.Rebalance;
 import io.raftlog.protocol.v1.RebalanceCause;
@@ -44,7 +45,11 @@ final class GroupMeters {
         this.registry = registry;
     }
 
-    void update(List<GroupReport> groups) {
+    /** Groups with an id longer than a topic name are left out, because each series would repeat up to 32 KiB. */
+    void update(List<GroupReport> all) {
+        List<GroupReport> groups = all.stream()
+                .filter(group -> group.lag().getGroupId().length() <= Names.MAX_LENGTH)
+                .toList();
         List<TopicLag> lags = groups.stream()
                 .flatMap(group -> group.lag().getPartitionsList().stream()
                         .collect(Collectors.groupingBy(PartitionLag::getTopic))
