@@ -8,6 +8,7 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.raft.RaftGroupHandle;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -56,8 +57,8 @@ final class GroupCapacity {
     /** A larger protocol can never be stored, and the Kafka library parses it without a limit. */
     private static final int MAX_PROTOCOL_BYTES = 1 << 20;
 
-    /** The coordinator's runtime refuses an atomic write above this size. */
-    private static final int MAX_WRITE_BYTES = GroupLogPartition.CONFIG.maxMessageSize();
+    /** An atomic write is one Raft entry. */
+    private static final int MAX_WRITE_BYTES = RaftGroupHandle.MAX_COMMAND_BYTES;
 
     /** An assignment of more tasks could not be stored. */
     private static final int MAX_STREAMS_TASKS = 100_000;

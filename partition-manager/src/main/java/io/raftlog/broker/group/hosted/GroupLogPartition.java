@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; appended to by one thread at a time.
  */
 final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<CoordinatorRecord> {
-    static final LogConfig CONFIG = new LogConfig(Map.of());
+    private static final LogConfig CONFIG = new LogConfig(Map.of());
 
     private final GroupLog log;
     private final long epoch;

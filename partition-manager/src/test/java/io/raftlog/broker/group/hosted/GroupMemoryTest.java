@@ -105,7 +105,7 @@ class GroupMemoryTest extends KafkaGroupRequests {
                 .mapToObj(partition -> groups.offset(partition, 1))
                 .toList();
 
-        assertThat(groups.awaitRefusal(groups.commit(LONG, offsets)))
+        assertThat(groups.awaitRefusal(groups.commit(LONG.repeat(8), offsets)))
                 .hasValueSatisfying(refusal -> assertThat(refusal.message()).contains("change fewer partitions"));
     }
 
