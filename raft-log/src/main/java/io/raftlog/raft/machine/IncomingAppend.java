@@ -20,6 +20,7 @@ import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,10 @@ final class IncomingAppend {
         for (LogEntryProto entry : entries) {
             checkSize(entry, machine);
         }
+        if (request.getPreviousLog().getTerm() == 0
+                && !mayLackPrevious(entries.get(0).getIndex())) {
+            throw invalid(entries.get(0), "the request names no previous entry");
+        }
         if (!fitsLog()) {
             return; // Ratis rejects the request, and its reply tells the leader where to continue.
         }
@@ -74,6 +79,15 @@ final class IncomingAppend {
         } catch (RuntimeException e) {
             throw invalid(first, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Only the first entry of a log, or the first after a snapshot, needs no previous one. Ratis asserts that. */
+    private boolean mayLackPrevious(long index) {
+        SnapshotInfo checkpoint = replica.getStateMachine().getLatestSnapshot();
+        // Right after a seed, only the log knows the new position.
+        long snapshotIndex = Math.max(
+                log.getSnapshotIndex(), checkpoint == null ? RaftLog.INVALID_LOG_INDEX : checkpoint.getIndex());
+        return index == RaftLog.LEAST_VALID_LOG_INDEX || index == snapshotIndex + 1;
     }
 
     /** Whether the request passes Raft's own checks of the term and the previous entry (Raft §5.3). */

@@ -128,6 +128,7 @@ final class PeerCalls implements PeerListener.Handshakes {
             case READ_INDEX -> {
                 var request = parse(ReadIndexRequestProto.parser(), payload);
                 admit(caller, request.getServerRequest());
+                RaftMessages.check(request);
                 yield reply(server.readIndexAsync(request));
             }
             case VOTE -> runBlocking(() -> vote(caller, parse(RequestVoteRequestProto.parser(), payload)));
@@ -239,8 +240,9 @@ final class PeerCalls implements PeerListener.Handshakes {
      * Runs a group's snapshot installations sequentially, because a leader may retry while its first request is still
      * running.
      */
-    private CompletableFuture<InstallSnapshotReplyProto> install(
-            Handshake caller, InstallSnapshotRequestProto request) {
+    private CompletableFuture<InstallSnapshotReplyProto> install(Handshake caller, InstallSnapshotRequestProto request)
+            throws IOException {
+        RaftMessages.checkEnvelope(request.getServerRequest(), caller.nodeId(), admission.ownId());
         return installations.add(groupOf(request.getServerRequest()), () -> {
             try {
                 DivisionInfo replica = admit(caller, request.getServerRequest());

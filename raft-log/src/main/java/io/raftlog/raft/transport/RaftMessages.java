@@ -5,6 +5,7 @@ import io.raftlog.raft.workaround.RequestEntries;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
@@ -15,6 +16,7 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -52,7 +54,7 @@ final class RaftMessages {
     /** The most peers that a message may list. */
     private static final int MAX_PEERS = 256;
 
-    private static final int CLIENT_ID_BYTES = 2 * Long.BYTES;
+    private static final int UUID_BYTES = 2 * Long.BYTES;
 
     /** The most protobuf fields in an append. An entry with a command has 10, and one with 10 peers has 73. */
     private static final int MAX_FIELDS = 128 * RequestEntries.MAX_ENTRIES;
@@ -87,10 +89,20 @@ final class RaftMessages {
         return count;
     }
 
-    /** Checks that a request names the two ends of its connection. */
+    /** Checks that a request names the two ends of its connection, and a group. */
     static void checkEnvelope(RaftRpcRequestProto envelope, int from, int to) throws IOException {
         require(PeerIds.parse(envelope.getRequestorId()) == from, "it names another sender than the handshake");
         require(PeerIds.parse(envelope.getReplyId()) == to, "it names another receiver");
+        require(envelope.getRaftGroupId().getId().size() == UUID_BYTES, "it has an invalid group id");
+    }
+
+    static void check(ReadIndexRequestProto readIndex) throws IOException {
+        require(readIndex.getClientRequest().hasRead(), "its client request is not a read");
+        try {
+            ClientProtoUtils.toRaftClientRequest(readIndex.getClientRequest());
+        } catch (RuntimeException e) {
+            throw new InvalidMessageException("its client request has an invalid id");
+        }
     }
 
     static void check(AppendEntriesRequestProto append, long currentTerm) throws IOException {
@@ -126,7 +138,7 @@ final class RaftMessages {
 
     private static void checkCommand(StateMachineLogEntryProto entry) throws IOException {
         require(entry.getType() == StateMachineLogEntryProto.Type.WRITE, "an entry is not a write");
-        require(entry.getClientId().size() == CLIENT_ID_BYTES, "an entry has an invalid client id");
+        require(entry.getClientId().size() == UUID_BYTES, "an entry has an invalid client id");
         // Ratis would ask the state machine for the missing data once this replica leads.
         require(
                 !entry.hasStateMachineEntry()
