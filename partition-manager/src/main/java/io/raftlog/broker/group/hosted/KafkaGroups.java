@@ -10,9 +10,11 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -119,6 +121,9 @@ public final class KafkaGroups {
             return CompletableFuture.completedFuture(
                     new JoinGroupResponseData().setMemberId(request.memberId()).setErrorCode(invalid.code()));
         }
+        // The library would count a repeated protocol as the support of another member, and then find no common one.
+        Set<String> protocols = new HashSet<>();
+        request.protocols().removeIf(protocol -> !protocols.add(protocol.name()));
         CompletableFuture<JoinGroupResponseData> joined = new CompletableFuture<>();
         submit("join", operations -> {
                     operations.capacity().requireRoomForJoin(context.clientId(), request);
