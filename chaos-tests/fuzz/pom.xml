@@ -23,6 +23,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- Only the processes that FuzzSearchTest starts load Jazzer. No test JVM is instrumented. -->
       <groupId>com.code-intelligence</groupId>
       <artifactId>jazzer</artifactId>

@@ -11,7 +11,7 @@ final class Checksums {
     static final int BATCH_PREFIX_BYTES = 12;
 
     private static final int BATCH_MAGIC_AT = 16;
-    private static final int BATCH_CRC_AT = 17;
+    static final int BATCH_CRC_AT = 17;
     private static final int RAFT_LOG_HEADER_BYTES = 8;
     private static final int MARK_SLOT_SPACING = 512;
     private static final int MARK_SLOT_BYTES = 40;

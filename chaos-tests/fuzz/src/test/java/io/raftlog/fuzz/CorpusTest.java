@@ -7,14 +7,17 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Replays the corpus of earlier findings without Jazzer. */
 class CorpusTest {
-    /** One seed shows that a target still works. All of them take half a minute, and every search runs them. */
-    private static final int SEEDS = 1;
-
     @ParameterizedTest
     @EnumSource
     void noSeedAndNoEarlierFindingBreaksALaw(Surface surface, @TempDir Path directory) throws Exception {
         try (var harness = new Harness(surface, directory)) {
-            harness.inputs(SEEDS).forEach(harness::run);
+            // One seed shows that the target still works. Every search runs all of them.
+            harness.run(harness.expand(harness.target().seeds().get(0)));
+            harness.recover();
+            for (byte[] input : Inputs.corpus(surface)) {
+                harness.run(input);
+                harness.recover();
+            }
         }
     }
 }

@@ -42,6 +42,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class FilesTarget implements FuzzTarget {
     private static final int EDIT_HEADER_BYTES = 4;
+    private static final byte USUAL_OFFSET = 30;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
     private enum Edit {
@@ -53,6 +54,7 @@ final class FilesTarget implements FuzzTarget {
 
     private final NodeConfig config;
     private final Laws laws;
+    private final Grammar grammar;
     private final Map<Path, byte[]> original;
     /** The files by their paths without ids and numbers, such as {@code raft/N/current/log_N}. */
     private final NavigableMap<String, List<Path>> kinds = new TreeMap<>();
@@ -66,19 +68,38 @@ final class FilesTarget implements FuzzTarget {
                     config.dataDirectory().relativize(file).toString().replaceAll("[0-9a-f-]{36}|[0-9-]*[0-9]", "N");
             kinds.computeIfAbsent(kind, any -> new ArrayList<>()).add(file);
         }
+        this.grammar =
+                new Grammar(kinds.keySet().stream().map(FilesTarget::template).toList());
+    }
+
+    @Override
+    public Grammar grammar() {
+        return grammar;
     }
 
     /** Each seed damages several files, because a start takes much longer than other inputs. */
     @Override
     public List<byte[]> seeds() {
-        List<byte[]> edits = kinds.keySet().stream()
-                .map(kind -> Inputs.named(kind, new byte[] {0, 0, 0, 30, 1}))
-                .toList();
+        List<byte[]> edits = grammar.seeds();
         List<byte[]> seeds = new ArrayList<>();
         for (int from = 0; from < edits.size(); from += 3) {
-            seeds.add(Inputs.of(edits.subList(from, Math.min(edits.size(), from + 3))));
+            seeds.add(Bytes.concat(
+                    edits.subList(from, Math.min(edits.size(), from + 3)).toArray(byte[][]::new)));
         }
         return seeds;
+    }
+
+    private static Grammar.Template template(String kind) {
+        return new Grammar.Template(kind, List.of(), choices -> {
+            byte[] header = choices.take(EDIT_HEADER_BYTES);
+            // The first bytes of a file are mostly its magic number.
+            header[EDIT_HEADER_BYTES - 1] += USUAL_OFFSET;
+            ByteBuffer number = ByteBuffer.allocate(Long.BYTES);
+            int bytes = choices.pick(List.of(Byte.BYTES, Short.BYTES, Integer.BYTES, Long.BYTES));
+            number.putLong(choices.number(1, bytes * Byte.SIZE));
+            return Inputs.named(
+                    kind, Bytes.concat(header, Arrays.copyOfRange(number.array(), Long.BYTES - bytes, Long.BYTES)));
+        });
     }
 
     @Override
@@ -98,7 +119,8 @@ final class FilesTarget implements FuzzTarget {
         }
         var inapplicable = new CompletableFuture<Throwable>();
         try (var node = new FuzzedNode(config, (reason, cause) -> {
-            if (!(cause instanceof InapplicableEntryException)) {
+            // A real node has ended after its first halt. Here Ratis goes on to close the group, which halts again.
+            if (!(cause instanceof InapplicableEntryException) && !inapplicable.isDone()) {
                 laws.halt(reason, cause);
             }
             inapplicable.complete(cause);

@@ -48,7 +48,7 @@ record FramingTarget(FuzzedNode node) implements PortTarget {
         var ports = new TreeMap<>(
                 Map.of("kafka", target.kafka(), "grpc", target.grpc(), "raft", target.raft(), "http", target.http()));
         Inputs.Named stream = Inputs.Named.of(input);
-        try (Socket socket = FuzzedNode.connect(stream.in(ports))) {
+        try (Socket socket = node.connect(stream.in(ports))) {
             socket.getOutputStream().write(stream.bytes());
             socket.shutdownOutput();
             socket.getInputStream().transferTo(OutputStream.nullOutputStream());

@@ -1,7 +1,9 @@
 package io.raftlog.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
+import com.code_intelligence.jazzer.sanitizers.Constants;
 import io.raftlog.common.FileTree;
 import io.raftlog.common.JavaProgram;
 import io.raftlog.tier.LongRunning;
@@ -20,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @LongRunning("searches for as long as raftlog.fuzz.seconds says")
 class FuzzSearchTest {
-    /** The duration of the whole search. Each surface gets an equal share. */
+    /** The duration of the whole search. The surfaces share it by their weights. */
     private static final int SECONDS = Integer.getInteger("raftlog.fuzz.seconds", 420);
 
     private static final Path SHARED_MEMORY = Path.of("/dev/shm");
@@ -30,10 +32,17 @@ class FuzzSearchTest {
     private static final String GENERATED = String.join(
             File.pathSeparator, "io.raftlog.metadata.v1.**", "org.apache.kafka.coordinator.group.generated.**");
 
-    /** A node legitimately opens connections, and its libraries use {@code Unsafe} for every buffer. */
-    private static final List<String> DISABLED_SANITIZERS = List.of(
-            "com.code_intelligence.jazzer.sanitizers.ServerSideRequestForgery",
-            "com.code_intelligence.jazzer.sanitizers.UnsafeSanitizer");
+    /** Below this duration of a target's search, the optimizing compiler costs more than it gains. */
+    private static final int MIN_OPTIMIZED_SECONDS = 120;
+
+    private static final List<String> JVM_OPTIONS = List.of(
+            // The node must not resolve the host names that inputs contain.
+            "-Djdk.net.hosts.file=/dev/null",
+            // Jazzer enables assertions. Those of Ratis fail on forged messages that are harmless without them.
+            "-da:org.apache.ratis...",
+            // Findings are told apart by their stack traces.
+            "-XX:-OmitStackTraceInFastThrow",
+            "-XX:+UseSerialGC");
 
     static List<Surface> surfaces() {
         String selected = System.getProperty("raftlog.fuzz.targets", "");
@@ -48,52 +57,68 @@ class FuzzSearchTest {
     @MethodSource("surfaces")
     void noInputBreaksALaw(Surface surface) throws Exception {
         Path results = Path.of("target", "fuzz", surface.label());
-        Path corpus = Files.createDirectories(results.resolve("corpus"));
+        Files.createDirectories(results.resolve(Search.CORPUS));
+        Path findings = results.resolve(Search.FINDINGS);
+        Files.deleteIfExists(findings);
         Path log = results.resolve("jazzer.log");
         // An fsync on a real disk would take most of the time of each input.
         Path data = SHARED_MEMORY.toFile().getUsableSpace() > MIN_SHARED_MEMORY_BYTES
                 ? Files.createTempDirectory(SHARED_MEMORY, "raftlog-")
                 : Files.createTempDirectory(results, "data-");
-        String instrumented = String.join(File.pathSeparator, surface.instrumented());
-        Process jazzer = JavaProgram.withHeap(
-                        "512m",
-                        Class.forName(
-                                "com.code_intelligence.jazzer.Jazzer",
-                                false,
-                                getClass().getClassLoader()),
-                        "--target_class=" + JazzerEntry.class.getName(),
-                        "--target_args=" + surface + " " + data + " " + corpus,
-                        "--instrumentation_includes=" + instrumented,
-                        "--instrumentation_excludes=" + GENERATED,
-                        "--custom_hook_includes=" + instrumented,
-                        "--custom_hook_excludes=" + GENERATED,
-                        "--disabled_hooks=" + String.join(File.pathSeparator, DISABLED_SANITIZERS),
-                        "--reproducer_path=" + results,
-                        "-artifact_prefix=" + results + "/",
-                        "-max_total_time=" + Math.max(1, SECONDS / surfaces().size()),
-                        "-max_len=4096",
-                        "-timeout=120",
-                        "-print_final_stats=1",
-                        corpus.toString())
-                .redirectOutput(log.toFile())
-                .start();
+        Process jazzer =
+                jazzer(surface, data, results).redirectOutput(log.toFile()).start();
         try {
             int status = jazzer.waitFor();
             List<String> lines = Inputs.text(Files.readAllBytes(log)).lines().toList();
-            assertThat(status)
-                    .as(() -> "see " + log.toAbsolutePath() + "\n" + finding(lines))
-                    .isZero();
             lines.stream()
-                    .filter(line -> line.contains("DONE"))
+                    .filter(line -> line.contains("\tINITED ") || line.contains("\tDONE "))
                     .forEach(line -> System.out.println(surface + " " + line));
+            if (Files.exists(findings)) {
+                fail("see " + findings.toAbsolutePath() + "\n" + Inputs.text(Files.readAllBytes(findings)));
+            }
+            assertThat(status)
+                    .as("the exit status; see %s", log.toAbsolutePath())
+                    .isZero();
         } finally {
             jazzer.destroyForcibly().waitFor();
             FileTree.delete(data);
         }
     }
 
-    private static String finding(List<String> log) {
-        return String.join(
-                "\n", log.stream().dropWhile(line -> !line.startsWith("==")).toList());
+    private static ProcessBuilder jazzer(Surface surface, Path data, Path results) throws ClassNotFoundException {
+        int weights = surfaces().stream().mapToInt(Surface::weight).sum();
+        int seconds = Math.max(1, SECONDS * surface.weight() / weights);
+        String instrumented = String.join(File.pathSeparator, surface.instrumented());
+        ProcessBuilder jazzer = JavaProgram.withHeap(
+                "512m",
+                Class.forName("com.code_intelligence.jazzer.Jazzer", false, FuzzSearchTest.class.getClassLoader()),
+                "--target_class=" + JazzerEntry.class.getName(),
+                "--target_args=" + surface + " " + data + " " + results,
+                "--instrumentation_includes=" + instrumented,
+                "--instrumentation_excludes=" + GENERATED,
+                "--trace=" + (surface.isRaw() ? "cmp" : "cov"),
+                "--custom_hooks=" + FastTimers.class.getName(),
+                "--custom_hook_includes=io.raftlog.broker.api.*",
+                // The sanitizers look for injections into SQL, scripts and the like, and slow down every start.
+                "--disabled_hooks=" + String.join(File.pathSeparator, Constants.SANITIZER_HOOK_NAMES),
+                "--reproducer_path=" + results,
+                "-artifact_prefix=" + results + "/",
+                "-dict=" + results.resolve(Search.DICTIONARY),
+                "-max_total_time=" + seconds,
+                "-max_len=" + (surface.isRaw() ? 4_096 : Grammar.MAX_RECIPE_BYTES),
+                "-keep_seed=1",
+                "-use_counters=" + (surface.isRaw() ? 1 : 0),
+                // Shortening a recipe would only remove the zeros that the next mutation needs.
+                "-reduce_inputs=" + (surface.isRaw() ? 1 : 0),
+                // Inputs that open replicas take a hundred times as long as others.
+                "-entropic_scale_per_exec_time=1",
+                "-timeout=120",
+                results.resolve(Search.CORPUS).toString());
+        jazzer.environment().put("JAZZER_MAX_NUM_COUNTERS", String.valueOf(Coverage.MAX_COUNTERS));
+        jazzer.command().addAll(1, JVM_OPTIONS);
+        if (seconds >= MIN_OPTIMIZED_SECONDS) {
+            jazzer.command().remove("-XX:TieredStopAtLevel=1");
+        }
+        return jazzer;
     }
 }

@@ -1,30 +1,38 @@
 package io.raftlog.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.raftlog.broker.Node;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.common.FileTree;
 import io.raftlog.fault.hostile.Bystander;
 import io.raftlog.fault.hostile.Target;
 import io.raftlog.fault.hostile.Victim;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CreateTopicRequest;
+import io.raftlog.protocol.v1.CreateTopicResponse;
 import io.raftlog.protocol.v1.DeleteTopicRequest;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.raft.FailStop;
+import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -33,30 +41,41 @@ import java.util.concurrent.TimeUnit;
 final class FuzzedNode implements AutoCloseable {
     static final String CLUSTER_ID = "fuzz";
     static final String TOPIC = "orders";
-    /** Stands for the topic's id in inputs. */
-    static final String TOPIC_ID = "ID-OF-THE-TOPIC.";
 
     static final int TIMEOUT_MS = (int) Victim.TIMEOUT.toMillis();
-    /** How long to wait for a request that may legitimately block, such as a long poll. */
-    static final int LONG_POLL_MS = 50;
+    /** How long to wait for a request that may legitimately block, such as a JoinGroup. */
+    static final int BLOCKING_TIMEOUT_MS = 50;
 
-    /** The node restarts after this many inputs, which checks that it can read all that they made it store. */
-    private static final int INPUTS_PER_RESTART = 3_000;
+    /**
+     * After this many inputs the node restarts, which checks that it can read all that they made it store. Then it is
+     * replaced, because their groups and transactions make it slower.
+     */
+    private static final int INPUTS_PER_NODE = 10_000;
     /** Raft ports are below the ephemeral range, so that no outgoing connection takes the port of a stopped node. */
     private static final int MIN_RAFT_PORT = 31_000;
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
 
     private final NodeConfig config;
     private final FailStop failStop;
     private Node node;
     private ManagedChannel channel;
-    private List<TopicInfo> topics = List.of();
+    private volatile Closeable connection = () -> {};
+    private TopicInfo topic = TopicInfo.getDefaultInstance();
     private int inputs;
+    private boolean changed;
 
     /** Starts a node without waiting until it is ready. */
     FuzzedNode(NodeConfig config, FailStop failStop) throws NodeStartException {
         this.config = config;
-        this.failStop = failStop;
-        this.node = Node.start(config, failStop);
+        this.failStop = (reason, cause) -> {
+            try {
+                failStop.halt(reason, cause);
+            } finally {
+                disconnect();
+            }
+        };
+        this.node = Node.start(config, this.failStop);
         this.channel = connect(node);
     }
 
@@ -67,8 +86,7 @@ final class FuzzedNode implements AutoCloseable {
 
     static FuzzedNode start(NodeConfig config, FailStop failStop) throws Exception {
         var fuzzed = new FuzzedNode(config, failStop);
-        fuzzed.node.ready().get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
-        fuzzed.resetTopics();
+        fuzzed.awaitReady();
         return fuzzed;
     }
 
@@ -87,7 +105,10 @@ final class FuzzedNode implements AutoCloseable {
         settings.put("election.timeout.ms", "300");
         settings.put("group.initial.rebalance.delay.ms", "0");
         // A valid request for many partitions would otherwise take most of the search's time.
-        settings.put("max.replicas", "16");
+        settings.put("max.replicas", "4");
+        // Retention and compaction must get to see what inputs have stored.
+        settings.put("retention.check.interval.ms", "1000");
+        settings.put("compaction.check.interval.ms", "1000");
         settings.put("raft.log.segment.bytes", "65536");
         settings.put("segment.bytes", "1048576");
         settings.put("disk.ballast.bytes", "0");
@@ -114,21 +135,31 @@ final class FuzzedNode implements AutoCloseable {
     }
 
     /** Opens a connection whose reads time out. */
-    static Socket connect(NodeAddress port) throws IOException {
+    Socket connect(NodeAddress port) throws IOException {
         var socket = new Socket(port.host(), port.port());
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(TIMEOUT_MS);
         // A reset leaves no socket in TIME_WAIT, where a search would use up the ephemeral ports.
         socket.setSoLinger(true, 0);
-        return socket;
+        return closeOnHalt(socket);
+    }
+
+    /** A halt ends a real node's process and its connections. Here the caller would wait for its timeout. */
+    <T extends Closeable> T closeOnHalt(T connection) {
+        this.connection = connection;
+        return connection;
+    }
+
+    private void disconnect() {
+        try {
+            connection.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     Node node() {
         return node;
-    }
-
-    NodeConfig config() {
-        return config;
     }
 
     ManagedChannel channel() {
@@ -149,61 +180,112 @@ final class FuzzedNode implements AutoCloseable {
                 node.nodeId(),
                 List.of(node.nodeId()),
                 TOPIC,
-                ByteStrings.uuid(topics.get(0).getTopicId()),
+                ByteStrings.uuid(topic.getTopicId()),
                 0);
     }
 
-    /** Replaces {@link #TOPIC_ID} in a message. */
-    byte[] withTopicId(byte[] message) {
-        return Inputs.replace(message, TOPIC_ID, topics.get(0).getTopicId().toByteArray());
+    /** Returns the variables for the next input. */
+    Variables newVariables() {
+        var variables = new Variables();
+        variables.set(Variables.TOPIC_ID, topic.getTopicId().toByteArray());
+        variables.set(Variables.UNIQUE, Inputs.bytes(HexFormat.of().toHexDigits(++inputs)));
+        return variables;
+    }
+
+    /** Notes that the current input may change the topics. */
+    void markChanged() {
+        changed = true;
+    }
+
+    boolean hasChanged() {
+        return changed;
     }
 
     /** Restores the topics if an input has changed them, and checks that a new client can write. */
     void recover() throws Exception {
-        if (!topics().equals(topics)) {
-            resetTopics();
-        }
-        if (++inputs % INPUTS_PER_RESTART == 0) {
+        changed = false;
+        if (inputs >= INPUTS_PER_NODE) {
             restart();
-            resetTopics();
+            awaitReady();
+            replace();
+        } else {
+            restoreTopic();
+            new Bystander(target()).produce();
         }
-        new Bystander(target()).produce();
     }
 
-    void restart() throws Exception {
+    /** Restarts the node without waiting until it is ready. */
+    void restart() throws NodeStartException {
         close();
+        open();
+    }
+
+    /** Replaces the node with a new one. */
+    void replace() throws Exception {
+        close();
+        FileTree.delete(config.dataDirectory());
+        inputs = 0;
+        changed = false;
+        open();
+        awaitReady();
+    }
+
+    private void open() throws NodeStartException {
         node = Node.start(config, failStop);
         channel = connect(node);
+    }
+
+    /** Waits until the node serves the topic. */
+    void awaitReady() throws Exception {
         node.ready().get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
-        new Bystander(target()).awaitLeader();
+        restoreTopic();
+        awaitLeader();
     }
 
-    private void resetTopics() throws IOException {
-        for (TopicInfo topic : topics()) {
-            var delete = DeleteTopicRequest.newBuilder().setName(topic.getName());
-            assertThat(cluster().deleteTopic(delete.build()).getError().getMessage())
-                    .isEmpty();
-        }
-        var create =
-                CreateTopicRequest.newBuilder().setName(TOPIC).setPartitions(1).setReplicationFactor(1);
-        assertThat(cluster().createTopic(create.build()).getError().getMessage())
-                .isEmpty();
-        topics = topics();
-        new Bystander(target()).awaitLeader();
+    /** Only writes, because an input's open transaction hides later records from a reader. */
+    private void awaitLeader() {
+        await().pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(POLL_INTERVAL)
+                .atMost(Victim.TIMEOUT)
+                .dontCatchUncaughtExceptions()
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> new Bystander(target()).produce() >= 0);
     }
 
-    /** Returns the topics without their leaders, which change by themselves. */
-    private List<TopicInfo> topics() {
+    /** Leaves {@value #TOPIC} as the only topic, without settings. It is created again only if that is necessary. */
+    private void restoreTopic() {
         GetMetadataResponse metadata = cluster().getMetadata(GetMetadataRequest.getDefaultInstance());
-        assertThat(metadata.getError().getMessage()).isEmpty();
-        return metadata.getTopicsList().stream()
-                .map(topic -> {
-                    TopicInfo.Builder fixed = topic.toBuilder().clearMetadataVersion();
-                    fixed.getPartitionsBuilderList()
-                            .forEach(partition -> partition.clearLeaderId().clearLeaderEpoch());
-                    return fixed.build();
-                })
-                .toList();
+        assertSuccess(metadata.getError());
+        boolean exists = false;
+        for (TopicInfo found : metadata.getTopicsList()) {
+            if (!found.getTopicId().equals(topic.getTopicId()) || found.getPartitionsCount() > 1) {
+                var delete = DeleteTopicRequest.newBuilder().setName(found.getName());
+                assertSuccess(cluster().deleteTopic(delete.build()).getError());
+                continue;
+            }
+            exists = true;
+            if (found.getConfigsCount() > 0) {
+                var unset = AlterTopicRequest.newBuilder()
+                        .setName(TOPIC)
+                        .addAllUnsetConfigs(found.getConfigsMap().keySet());
+                assertSuccess(cluster().alterTopic(unset.build()).getError());
+            }
+        }
+        if (!exists) {
+            var create = CreateTopicRequest.newBuilder()
+                    .setName(TOPIC)
+                    .setPartitions(1)
+                    .setReplicationFactor(1);
+            CreateTopicResponse created = cluster().createTopic(create.build());
+            assertSuccess(created.getError());
+            topic = created.getTopic();
+            awaitLeader();
+        }
+    }
+
+    private static void assertSuccess(io.raftlog.protocol.v1.Error error) {
+        assertThat(error.getMessage()).isEmpty();
     }
 
     @Override

@@ -6,13 +6,29 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** Runs inputs against the target of a surface, under the {@link Laws}. Confined to one thread. */
 final class Harness implements AutoCloseable {
+    /** A recovery costs as much as several inputs, so it follows only a series of them. */
+    private static final int INPUTS_PER_RECOVERY = 32;
+
     private final Surface surface;
     private final Path directory;
     private final Laws laws = new Laws();
     private final FuzzTarget target;
+    /** The inputs since the last recovery. */
+    private final List<byte[]> recent = new ArrayList<>();
+
+    /** A broken law. */
+    static final class Finding extends AssertionError {
+        private static final long serialVersionUID = 1L;
+
+        /** @param inputs the suspected inputs, as lines of a corpus */
+        private Finding(Throwable cause, String inputs) {
+            super(cause + "\n" + inputs, cause);
+        }
+    }
 
     /** @param parent the directory in which the harness creates its own */
     Harness(Surface surface, Path parent) throws Exception {
@@ -21,21 +37,47 @@ final class Harness implements AutoCloseable {
         this.target = surface.open(directory, laws);
     }
 
-    /** Returns the first seeds, and the whole corpus of earlier findings. */
-    List<byte[]> inputs(int maxSeeds) throws Exception {
-        List<byte[]> inputs =
-                new ArrayList<>(target.seeds().stream().limit(maxSeeds).toList());
-        inputs.addAll(Inputs.corpus(surface));
-        return inputs;
+    FuzzTarget target() {
+        return target;
     }
 
-    /** Throws if the input breaks a law. The message contains the input as a line of the corpus. */
+    /** Returns the input for a seed, or for other bytes of the fuzzer. */
+    byte[] expand(byte[] bytes) {
+        Grammar grammar = target.grammar();
+        return grammar == null ? bytes : grammar.expand(bytes);
+    }
+
+    /** @throws Finding if the input breaks a law */
     void run(byte[] input) {
+        recent.add(input);
         try {
             laws.check(target, input);
-        } catch (Exception | AssertionError e) {
-            throw new AssertionError(e + "\n" + surface.label() + ".txt: " + Inputs.encode(input), e);
+        } catch (AssertionError e) {
+            throw finding(e, List.of(input));
         }
+    }
+
+    boolean needsRecovery() {
+        return target.hasChanged() || recent.size() >= INPUTS_PER_RECOVERY;
+    }
+
+    /** @throws Finding if the inputs since the last recovery have left the node unable to serve */
+    void recover() {
+        try {
+            laws.checkRecovery(target);
+        } catch (AssertionError e) {
+            throw finding(e, recent);
+        } finally {
+            recent.clear();
+        }
+    }
+
+    private Finding finding(Throwable cause, List<byte[]> inputs) {
+        return new Finding(
+                cause,
+                inputs.stream()
+                        .map(input -> surface.label() + ".txt: " + Inputs.encode(input))
+                        .collect(Collectors.joining("\n")));
     }
 
     @Override

@@ -13,11 +13,11 @@ import java.util.stream.Collectors;
 
 /**
  * The structure of inputs. An input is a sequence of messages. They have a separator instead of a length, so that a
- * mutation that inserts or removes bytes affects only one message.
+ * line of the corpus is easy to shorten.
  */
 final class Inputs {
     private static final String SEPARATOR = "_NEXT_";
-    private static final int MAX_MESSAGES = 6;
+    static final int MAX_MESSAGES = 8;
 
     /** A message that begins with a line that names its receiver, such as a method or a file. */
     record Named(String name, String body) {
@@ -51,11 +51,6 @@ final class Inputs {
 
     static byte[] named(String name, byte[] body) {
         return bytes(name + "\n" + text(body));
-    }
-
-    /** Replaces a placeholder with a value that differs from run to run, such as a topic's id. */
-    static byte[] replace(byte[] message, String placeholder, byte[] value) {
-        return bytes(text(message).replace(placeholder, text(value)));
     }
 
     /** Reads the corpus of a surface: one percent-encoded input per line, and comments that begin with {@code #}. */

@@ -1,5 +1,8 @@
 package io.raftlog.fuzz;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.fault.hostile.Bytes;
 import io.raftlog.fault.hostile.KafkaFrames;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -9,65 +12,99 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.List;
+import java.util.EnumSet;
+import java.util.Iterator;
 import java.util.Set;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.types.BoundField;
+import org.apache.kafka.common.protocol.types.Struct;
+import org.apache.kafka.common.requests.ResponseHeader;
+import org.jspecify.annotations.Nullable;
 
-/** Sends requests to the Kafka port on one connection. A message is a header and a body; the length is added. */
+/**
+ * Sends requests to the Kafka port. A message is a header and a body; the length is added. The law: a closed connection,
+ * or a response that matches Kafka's schema.
+ */
 record KafkaTarget(FuzzedNode node) implements PortTarget {
-    private static final Set<Short> LONG_POLLS = Set.of(ApiKeys.FETCH.id, ApiKeys.JOIN_GROUP.id, ApiKeys.SYNC_GROUP.id);
+    /** These wait for the other members of a group. */
+    private static final Set<ApiKeys> BLOCKING = EnumSet.of(ApiKeys.JOIN_GROUP, ApiKeys.SYNC_GROUP);
 
-    /** Follows each Produce request, so that there is a response to wait for even with {@code acks=0}. */
-    private static final byte[] BARRIER = KafkaFrames.request(new ApiVersionsRequestData(), 0);
+    private static final Set<ApiKeys> CHANGING_TOPICS = EnumSet.of(
+            ApiKeys.CREATE_TOPICS,
+            ApiKeys.DELETE_TOPICS,
+            ApiKeys.CREATE_PARTITIONS,
+            ApiKeys.ALTER_CONFIGS,
+            ApiKeys.INCREMENTAL_ALTER_CONFIGS);
 
     private static final int BARRIER_ID = 0x7ead_beef;
     private static final int CORRELATION_ID_AT = 8;
-    /** The position of the producer id and epoch in a response to version 0 of InitProducerId. */
-    private static final int PRODUCER_AT = 10;
+    /** Follows each Produce request, so that there is a response to wait for even with {@code acks=0}. */
+    private static final byte[] BARRIER = ByteBuffer.wrap(KafkaFrames.request(new ApiVersionsRequestData(), 0))
+            .putInt(CORRELATION_ID_AT, BARRIER_ID)
+            .array();
 
     @Override
-    public List<byte[]> seeds() {
-        return KafkaSeeds.all();
+    public Grammar grammar() {
+        return KafkaGrammar.GRAMMAR;
     }
 
     @Override
     public void run(byte[] input) throws IOException {
-        byte[] producer = new byte[KafkaSeeds.PRODUCER.length()];
-        try (Socket socket = FuzzedNode.connect(node.target().kafka())) {
-            for (byte[] message : Inputs.messages(input)) {
-                byte[] request = Inputs.replace(node.withTopicId(message), KafkaSeeds.PRODUCER, producer);
-                short key = ByteBuffer.wrap(Arrays.copyOf(request, Short.BYTES)).getShort();
-                socket.setSoTimeout(LONG_POLLS.contains(key) ? FuzzedNode.LONG_POLL_MS : FuzzedNode.TIMEOUT_MS);
-                socket.getOutputStream().write(KafkaFrames.framed(Checksums.ofBatches(request)));
-                if (key == ApiKeys.PRODUCE.id) {
-                    awaitBarrier(socket);
-                    continue;
-                }
-                try {
-                    ByteBuffer response = read(socket);
-                    if (key == ApiKeys.INIT_PRODUCER_ID.id && response.limit() == PRODUCER_AT + producer.length) {
-                        response.get(PRODUCER_AT, producer);
-                    }
-                } catch (SocketTimeoutException e) {
-                    if (!LONG_POLLS.contains(key)) {
-                        throw e;
-                    }
-                    return;
+        Variables variables = node.newVariables();
+        Iterator<byte[]> messages = Inputs.messages(input).iterator();
+        while (messages.hasNext()) {
+            try (Socket socket = node.connect(node.target().kafka())) {
+                boolean open = true;
+                while (open && messages.hasNext()) {
+                    open = exchange(socket, variables.resolve(messages.next()), variables);
                 }
             }
-        } catch (EOFException | SocketException closed) {
-            // The node may close the connection.
         }
     }
 
-    private static void awaitBarrier(Socket socket) throws IOException {
-        socket.getOutputStream()
-                .write(ByteBuffer.wrap(BARRIER.clone())
-                        .putInt(CORRELATION_ID_AT, BARRIER_ID)
-                        .array());
-        if (read(socket).getInt() != BARRIER_ID) {
-            read(socket);
+    /** Returns whether the connection can take another request. */
+    private boolean exchange(Socket socket, byte[] request, Variables variables) throws IOException {
+        ByteBuffer header = ByteBuffer.wrap(Arrays.copyOf(request, Integer.BYTES));
+        short key = header.getShort();
+        short version = header.getShort();
+        @Nullable ApiKeys api = ApiKeys.hasId(key) ? ApiKeys.forId(key) : null;
+        if (CHANGING_TOPICS.contains(api)) {
+            node.markChanged();
+        }
+        try {
+            socket.setSoTimeout(BLOCKING.contains(api) ? FuzzedNode.BLOCKING_TIMEOUT_MS : FuzzedNode.TIMEOUT_MS);
+            byte[] frame = KafkaFrames.framed(request);
+            socket.getOutputStream().write(api == ApiKeys.PRODUCE ? Bytes.concat(frame, BARRIER) : frame);
+            ByteBuffer response = read(socket);
+            if (api != null && api.isVersionSupported(version) && response.getInt(0) != BARRIER_ID) {
+                ResponseHeader.parse(response, api.responseHeaderVersion(version));
+                learn("", api.messageType.responseSchemas()[version].read(response), variables);
+                assertThat(response.remaining()).as("bytes after the response").isZero();
+                if (api == ApiKeys.PRODUCE) {
+                    read(socket);
+                }
+            }
+            return true;
+        } catch (SocketTimeoutException e) {
+            if (!BLOCKING.contains(api)) {
+                throw e;
+            }
+            return false;
+        } catch (EOFException | SocketException closed) {
+            return false;
+        }
+    }
+
+    private static void learn(String name, @Nullable Object value, Variables variables) {
+        if (value instanceof Struct struct) {
+            for (BoundField field : struct.schema().fields()) {
+                learn(field.def.name, struct.get(field), variables);
+            }
+        } else if (value instanceof Object[] elements) {
+            Arrays.stream(elements).forEach(element -> learn(name, element, variables));
+        } else if (value != null) {
+            variables.learn(name, value);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.fuzz;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
@@ -12,9 +13,9 @@ import io.raftlog.verify.nodelog.LogRecord;
 import io.raftlog.verify.nodelog.NodeLogChecker;
 import java.lang.management.ClassLoadingMXBean;
 import java.lang.management.ManagementFactory;
-import java.util.HashMap;
+import java.lang.reflect.Method;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,9 @@ final class Laws implements FailStop, AutoCloseable {
     private static final long MAX_ALLOCATED_BYTES = 128 << 20;
 
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    private static final Optional<Method> TOTAL_ALLOCATED = Arrays.stream(ThreadMXBean.class.getMethods())
+            .filter(method -> method.getName().equals("getTotalThreadAllocatedBytes"))
+            .findAny();
     private static final ClassLoadingMXBean CLASSES = ManagementFactory.getClassLoadingMXBean();
     private static final NodeLogChecker LOG_CHECKER = new NodeLogChecker(1, List.of());
 
@@ -53,26 +57,41 @@ final class Laws implements FailStop, AutoCloseable {
     }
 
     /** Runs an input, and throws if a law was broken meanwhile. */
-    void check(FuzzTarget target, byte[] input) throws Exception {
+    void check(FuzzTarget target, byte[] input) {
         expectsErrors = target.expectsErrors();
         try {
             long classes = CLASSES.getTotalLoadedClassCount();
             long allocated = allocatedBy(target, input);
             if (allocated > MAX_ALLOCATED_BYTES && CLASSES.getTotalLoadedClassCount() > classes) {
                 // Instrumenting a class allocates megabytes, so only a second run shows the input's own cost.
-                target.recover();
+                checkRecovery(target);
                 allocated = allocatedBy(target, input);
             }
             if (allocated > MAX_ALLOCATED_BYTES) {
                 report(input.length + " bytes of input allocated " + (allocated >> 20) + " MiB", null);
             }
-            target.recover();
         } catch (Exception | AssertionError e) {
-            // What the node has reported is the cause, and the caller's failure is only a symptom.
-            throwIfViolated();
-            throw e;
+            throw causeOr(e);
         }
         throwIfViolated();
+    }
+
+    /** Recovers the target, and throws if a law was broken meanwhile. */
+    void checkRecovery(FuzzTarget target) {
+        // An input may have changed the levels of loggers.
+        root.getLoggerContext().getLoggerList().forEach(logger -> logger.setLevel(logger == root ? Level.WARN : null));
+        try {
+            target.recover();
+        } catch (Exception | AssertionError e) {
+            throw causeOr(e);
+        }
+        throwIfViolated();
+    }
+
+    /** What the node has reported is the cause, and the caller's failure is only a symptom. */
+    private AssertionError causeOr(Throwable symptom) {
+        throwIfViolated();
+        return symptom instanceof AssertionError error ? error : new AssertionError(symptom);
     }
 
     private void throwIfViolated() {
@@ -83,25 +102,29 @@ final class Laws implements FailStop, AutoCloseable {
     }
 
     private static long allocatedBy(FuzzTarget target, byte[] input) throws Exception {
-        Map<Long, Long> before = allocatedBytes();
+        long before = allocatedBytes();
         target.run(input);
-        return allocatedBytes().entrySet().stream()
-                .mapToLong(thread -> Math.max(0, thread.getValue() - before.getOrDefault(thread.getKey(), 0L)))
-                .sum();
+        return allocatedBytes() - before;
     }
 
-    private static Map<Long, Long> allocatedBytes() {
-        long[] ids = THREADS.getAllThreadIds();
-        long[] bytes = THREADS.getThreadAllocatedBytes(ids);
-        Map<Long, Long> byThread = new HashMap<>();
-        for (int i = 0; i < ids.length; i++) {
-            byThread.put(ids[i], bytes[i]);
-        }
-        return byThread;
+    /** Whether the JDK counts the allocation of threads that have ended, as those of the Raft port do (JDK-8304074). */
+    static boolean countsEndedThreads() {
+        return TOTAL_ALLOCATED.isPresent();
+    }
+
+    private static long allocatedBytes() throws ReflectiveOperationException {
+        return TOTAL_ALLOCATED.isPresent()
+                ? (Long) TOTAL_ALLOCATED.get().invoke(THREADS)
+                : Arrays.stream(THREADS.getThreadAllocatedBytes(THREADS.getAllThreadIds()))
+                        .sum();
     }
 
     private void logged(ILoggingEvent event) {
         String message = event.getFormattedMessage();
+        if (message.contains("Failed to parse Consumer Protocol")) {
+            // A classic member's subscription is opaque. Kafka's coordinator warns if it cannot read one, and goes on.
+            return;
+        }
         String trace = ThrowableProxyUtil.asString(event.getThrowableProxy());
         var record = new LogRecord(
                 "",

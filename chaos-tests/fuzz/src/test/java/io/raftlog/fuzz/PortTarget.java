@@ -5,6 +5,11 @@ interface PortTarget extends FuzzTarget {
     FuzzedNode node();
 
     @Override
+    default boolean hasChanged() {
+        return node().hasChanged();
+    }
+
+    @Override
     default void recover() throws Exception {
         node().recover();
     }

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
@@ -38,6 +37,7 @@ final class SampleDirectory {
             byte[] request = Arrays.copyOfRange(framed, Integer.BYTES, framed.length);
             kafka.run(Inputs.of(List.of(request, request)));
             node.restart();
+            node.awaitReady();
             write(kafka);
             HaltNotes.open(config.dataDirectory(), config.nodeId()).write(null, "a reason", new IOException("a cause"));
             return read(config.dataDirectory());
@@ -46,9 +46,9 @@ final class SampleDirectory {
 
     /** Commits an offset, aborts a transaction, and leaves another open. */
     private static void write(KafkaTarget kafka) throws IOException {
-        for (ApiKeys api : List.of(ApiKeys.OFFSET_COMMIT, ApiKeys.PRODUCE, ApiKeys.PRODUCE)) {
-            kafka.run(new KafkaSeeds(api, api.oldestVersion()).conversation());
-        }
+        Grammar grammar = KafkaGrammar.GRAMMAR;
+        kafka.run(grammar.example("OffsetCommit", "InitProducerId", "Produce+", "InitProducerId"));
+        kafka.run(grammar.example("InitProducerId", "Produce+"));
     }
 
     /** Reads all files, until two passes agree. */

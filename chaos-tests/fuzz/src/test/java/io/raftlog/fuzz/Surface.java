@@ -6,20 +6,41 @@ import java.util.Locale;
 
 /** The kinds of input that reach a node from outside. Each has a {@link FuzzTarget} and a corpus. */
 enum Surface {
-    KAFKA,
-    GRPC,
-    RAFT,
-    FRAMING,
-    BATCH,
-    CONFIG,
-    FILES;
+    KAFKA(8),
+    GRPC(5),
+    PEER(4),
+    RAFT(4),
+    FRAMING(2),
+    BATCH(2),
+    CONFIG(1),
+    FILES(4);
+
+    private final int weight;
+
+    Surface(int weight) {
+        this.weight = weight;
+    }
+
+    /** Returns the relative share of a search's time. */
+    int weight() {
+        return weight;
+    }
+
+    /**
+     * Whether the fuzzer mutates the input itself. It then learns from comparisons and from the counts of loops. With a
+     * {@link Grammar} the first is useless, and the second depends mostly on the node's state.
+     */
+    boolean isRaw() {
+        return this == FRAMING || this == BATCH || this == CONFIG;
+    }
 
     /** @param directory an empty directory for the target's files */
     FuzzTarget open(Path directory, Laws laws) throws Exception {
         return switch (this) {
             case KAFKA -> new KafkaTarget(FuzzedNode.start(directory, laws));
             case GRPC -> new GrpcTarget(FuzzedNode.start(directory, laws));
-            case RAFT -> new RaftTarget(FuzzedNode.start(directory, laws), laws);
+            case PEER -> new RaftTarget(FuzzedNode.start(directory, laws), PeerGrammar.GRAMMAR);
+            case RAFT -> new RaftTarget(FuzzedNode.start(directory, laws), RaftGrammar.GRAMMAR);
             case FRAMING -> new FramingTarget(FuzzedNode.start(directory, laws));
             case BATCH -> new BatchTarget();
             case CONFIG -> new ConfigTarget(directory);
@@ -32,21 +53,34 @@ enum Surface {
         return switch (this) {
             case KAFKA, GRPC ->
                 List.of(
-                        "io.raftlog.broker.**",
+                        "io.raftlog.broker.api.*",
+                        "io.raftlog.broker.cluster.*",
+                        "io.raftlog.broker.cluster.recovery.RecoveryCoordinator",
+                        "io.raftlog.broker.group.**",
+                        "io.raftlog.broker.listener." + label() + ".*",
+                        "io.raftlog.broker.runtime.Patterns",
+                        "io.raftlog.broker.transaction.*",
                         "io.raftlog.metadata.**",
                         "io.raftlog.partition.*",
-                        "io.raftlog.protocol.*",
-                        "io.raftlog.record.**",
-                        "org.apache.kafka.common.requests.**",
+                        "io.raftlog.record.*",
                         "org.apache.kafka.coordinator.group.**");
-            case RAFT ->
+            case PEER ->
                 List.of(
-                        "io.raftlog.raft.**",
-                        "io.raftlog.metadata.**",
-                        "io.raftlog.partition.**",
+                        "io.raftlog.broker.Address*",
+                        "io.raftlog.broker.api.*",
                         "io.raftlog.broker.cluster.**",
                         "io.raftlog.broker.storage.SeedSender",
-                        "org.apache.ratis.server.impl.**");
+                        "io.raftlog.metadata.**",
+                        "io.raftlog.partition.seed.*",
+                        "io.raftlog.raft.ratis.*",
+                        "io.raftlog.raft.transport.*");
+            case RAFT ->
+                List.of(
+                        "io.raftlog.metadata.**",
+                        "io.raftlog.partition.**",
+                        "io.raftlog.raft.machine.*",
+                        "io.raftlog.raft.transport.*",
+                        "org.apache.ratis.server.impl.*");
             case FRAMING ->
                 List.of(
                         "io.raftlog.broker.listener.**",

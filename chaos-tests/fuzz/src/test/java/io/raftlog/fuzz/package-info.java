@@ -2,8 +2,8 @@
  * Fuzzing of a node's ports and files; see {@code docs/design/verification.md}.
  *
  * <pre>
- * CorpusTest ───────────────────────────► Harness ─► FuzzTarget ─► FuzzedNode
- * FuzzSearchTest ─► Jazzer ─► JazzerEntry ─┘   └───► Laws
+ * FuzzSearchTest ─► Jazzer ─► Search ─► Grammar ─► input ─┬─► Harness ─► FuzzTarget ─► Variables ─► FuzzedNode
+ * CorpusTest ─► earlier findings ─────────────────────────┘      └─────► Laws
  * </pre>
  */
 @NullMarked

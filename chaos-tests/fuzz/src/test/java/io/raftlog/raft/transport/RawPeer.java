@@ -11,6 +11,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** A connection to a Raft port that sends arbitrary payloads with the transport's own classes. */
 public final class RawPeer implements Closeable {
+    /** The payload of a failure is its reason. */
+    public record Reply(boolean failed, ByteString payload) {}
+
     private final FrameSocket socket;
 
     public RawPeer(NodeAddress address) throws IOException {
@@ -28,14 +31,15 @@ public final class RawPeer implements Closeable {
     }
 
     /** Sends a frame and waits for the next one, which may report a failure. */
-    public void call(String kind, byte[] payload, Duration timeout) throws IOException {
-        call(FrameKind.valueOf(kind), new Frame.Payload.Bytes(ByteString.copyFrom(payload)), timeout);
+    public Reply call(String kind, byte[] payload, Duration timeout) throws IOException {
+        return call(FrameKind.valueOf(kind), new Frame.Payload.Bytes(ByteString.copyFrom(payload)), timeout);
     }
 
-    private void call(FrameKind kind, Frame.Payload payload, Duration timeout) throws IOException {
+    private Reply call(FrameKind kind, Frame.Payload payload, Duration timeout) throws IOException {
         socket.setReadTimeout(timeout);
         socket.write(new Frame(kind, 1, payload));
-        socket.read();
+        Frame reply = socket.read();
+        return new Reply(reply.kind() == FrameKind.FAILED, reply.bytes());
     }
 
     @Override

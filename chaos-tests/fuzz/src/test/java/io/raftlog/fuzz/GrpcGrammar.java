@@ -1,0 +1,126 @@
+package io.raftlog.fuzz;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import io.grpc.MethodDescriptor;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.raftlog.fuzz.Grammar.Template;
+import io.raftlog.fuzz.Variables.Symbol;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.v1.BrokerGrpc;
+import io.raftlog.protocol.v1.ClusterGrpc;
+import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.TransactionsGrpc;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Generates the requests of every gRPC method.
+ */
+record GrpcGrammar(Role role, Choices choices) {
+    /** Who sends the usual request. */
+    enum Role {
+        MEMBER,
+        /** A member in the transaction of an earlier response. */
+        TRANSACTIONAL,
+        /** A client that is no member of the group. */
+        STANDALONE
+    }
+
+    private static final ByteString MEMBER = ProtoGenerator.bytes("ID-OF-THE-MEMBER");
+
+    /** The methods by their names without the service. */
+    static final NavigableMap<String, MethodDescriptor<?, ?>> METHODS = new TreeMap<>();
+
+    static {
+        Stream.of(
+                        BrokerGrpc.getServiceDescriptor(),
+                        ClusterGrpc.getServiceDescriptor(),
+                        GroupsGrpc.getServiceDescriptor(),
+                        TransactionsGrpc.getServiceDescriptor())
+                .flatMap(service -> service.getMethods().stream())
+                .forEach(method -> METHODS.put(proto(method).getName(), method));
+    }
+
+    static final Grammar GRAMMAR = new Grammar(templates());
+
+    static Descriptors.MethodDescriptor proto(MethodDescriptor<?, ?> method) {
+        return ((ProtoMethodDescriptorSupplier) Objects.requireNonNull(method.getSchemaDescriptor()))
+                .getMethodDescriptor();
+    }
+
+    private static List<Template> templates() {
+        List<Template> templates = new ArrayList<>();
+        for (String method : METHODS.keySet()) {
+            templates.add(template(method, method, predecessors(method), Role.MEMBER));
+        }
+        for (String method : List.of("Produce", "CommitOffsets")) {
+            templates.add(
+                    template(method + "+", method, List.of("GroupHeartbeat", "BeginTransaction"), Role.TRANSACTIONAL));
+        }
+        templates.add(template("GroupHeartbeat+", "GroupHeartbeat", List.of("GroupHeartbeat"), Role.MEMBER));
+        templates.add(template("CommitOffsets-", "CommitOffsets", List.of(), Role.STANDALONE));
+        return templates;
+    }
+
+    /** Returns the calls that create the state which this one needs. */
+    private static List<String> predecessors(String method) {
+        return switch (method) {
+            case "AwaitAssignmentChange", "CommitOffsets", "DescribeGroup", "GetGroupHistory", "ListGroups" ->
+                List.of("GroupHeartbeat");
+            case "FetchOffsets", "GetGroupLag" -> List.of("GroupHeartbeat", "CommitOffsets");
+            case "ResetOffsets" -> List.of("CommitOffsets-");
+            case "UndoReset", "DeleteGroup" -> List.of("CommitOffsets-", "ResetOffsets");
+            case "AbortTransaction", "ListTransactions" -> List.of("BeginTransaction", "Produce+");
+            case "Fetch", "TrimPartition" -> List.of("Produce");
+            default -> List.of();
+        };
+    }
+
+    private static Template template(String name, String method, List<String> after, Role role) {
+        Descriptors.Descriptor request =
+                proto(Objects.requireNonNull(METHODS.get(method))).getInputType();
+        return new Template(
+                name,
+                after,
+                choices -> Inputs.named(
+                        method, new ProtoGenerator(choices, new GrpcGrammar(role, choices)::usual).generate(request)));
+    }
+
+    private @Nullable Object usual(FieldDescriptor field) {
+        boolean transactional = role == Role.TRANSACTIONAL;
+        String message = field.getContainingType().getName();
+        return switch (field.getName()) {
+            case "member_id" -> role == Role.STANDALONE ? ByteString.EMPTY : MEMBER;
+            case "member_epoch" -> Symbol.MEMBER_EPOCH.placeholder();
+            case "producer_id" -> (long) Symbol.PRODUCER_ID.placeholder();
+            case "producer_epoch" -> Symbol.PRODUCER_EPOCH.placeholder();
+            case "offset", "before_offset" -> (long) Symbol.OFFSET.placeholder();
+            case "transactional_id" ->
+                message.equals("ProduceRequest") && !transactional
+                        ? ""
+                        : Vocabulary.GROUP + "/" + ByteStrings.uuid(MEMBER);
+            case "transaction" -> transactional || message.startsWith("Abort") ? null : ProtoGenerator.ABSENT;
+            case "batches" ->
+                ByteString.copyFrom(Batches.generate(choices, transactional ? Symbol.PRODUCER_ID.placeholder() : -1));
+            // A member that joins must own nothing.
+            case "partitions" ->
+                switch (message) {
+                    case "OwnedPartitions" -> ProtoGenerator.ABSENT;
+                    case "CreateTopicRequest" -> 1;
+                    default -> null;
+                };
+            case "name" -> message.equals("CreateTopicRequest") ? Vocabulary.NEW_TOPIC : null;
+            case "unset_configs" -> ProtoGenerator.ABSENT;
+            case "key" -> field.getFullName().contains("GroupConfigs") ? "consumer.session.timeout.ms" : null;
+            case "apply" -> true;
+            default -> null;
+        };
+    }
+}

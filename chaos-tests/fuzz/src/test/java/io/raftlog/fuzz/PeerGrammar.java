@@ -1,0 +1,168 @@
+package io.raftlog.fuzz;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Empty;
+import io.raftlog.fault.hostile.Bytes;
+import io.raftlog.format.Format;
+import io.raftlog.fuzz.Grammar.Template;
+import io.raftlog.fuzz.Variables.Symbol;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataCodec;
+import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.RecoveryOrder;
+import io.raftlog.metadata.v1.SurveyRequest;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.peer.v1.LeaderQuery;
+import io.raftlog.peer.v1.Ping;
+import io.raftlog.peer.v1.RequestPreVotes;
+import io.raftlog.peer.v1.SeedRequest;
+import io.raftlog.protocol.ByteStrings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+
+/** Generates the frames of another node that are not Raft's own: calls, streams, and proposals of every command. */
+final class PeerGrammar {
+    /** The id of the node that the fuzzer poses as. */
+    static final int PEER = 2;
+
+    static final NodeAddress UNREACHABLE = new NodeAddress("127.0.0.1", 1);
+
+    /** Each input has a topic of its own. It is on the absent {@link #PEER}, so that no replica has to be opened. */
+    private static final String TOPIC_ID = "NEW-" + Variables.UNIQUE + "\0\0\0\0";
+
+    private static final int PROPOSAL_TIMEOUT_MS = 10_000;
+    private static final int MAX_REPLICAS = 10_000;
+
+    static final Grammar GRAMMAR = new Grammar(templates());
+
+    private PeerGrammar() {}
+
+    private static List<Template> templates() {
+        List<Template> templates = new ArrayList<>(List.of(
+                call("ping", Ping.getDescriptor()),
+                call("pre-votes", RequestPreVotes.getDescriptor()),
+                call("leader-queries", LeaderQuery.getDescriptor()),
+                call("describe-quorum", Empty.getDescriptor()),
+                call("metadata-presence", Empty.getDescriptor()),
+                call("recovery-survey", SurveyRequest.getDescriptor()),
+                call("recovery-order", RecoveryOrder.getDescriptor()),
+                call("recovery-confirm", RecoveryOrder.getDescriptor())));
+        for (String method : List.of("heartbeats", "partition-seeds", "metadata-seeds")) {
+            templates.add(new Template(
+                    "STREAM " + method,
+                    List.of(),
+                    choices -> Inputs.named("STREAM", choices.bytes(Inputs.bytes(method)))));
+        }
+        templates.add(seedMessage("partition-seeds", Variables.PARTITION_GROUP, List.of()));
+        templates.add(seedMessage("metadata-seeds", Variables.METADATA_GROUP, List.of()));
+        templates.add(seedMessage("partition-seeds", Variables.PARTITION_GROUP, List.of("MESSAGE partition-seeds")));
+        templates.add(seedMessage("metadata-seeds", Variables.METADATA_GROUP, List.of("MESSAGE metadata-seeds")));
+        templates.add(proposal("PROPOSE", List.of("create_topic", "change_transactions"), PeerGrammar::command));
+        for (String command : List.of("create_topic", "change_transactions")) {
+            FieldDescriptor field = Command.getDescriptor().findFieldByName(command);
+            byte[] usual = command(new Choices(
+                    new byte[] {(byte) field.getContainingOneof().getFields().indexOf(field)}));
+            templates.add(proposal(command, List.of(), choices -> usual));
+        }
+        for (String kind : List.of("IDENTIFY", "REPLY", "FAILED", "UNKNOWN")) {
+            templates.add(new Template(kind, List.of(), choices -> Inputs.named(kind, choices.bytes(new byte[1]))));
+        }
+        return templates;
+    }
+
+    /**
+     * Returns the input that makes {@link #PEER} an active node of the cluster.
+     *
+     * @param directory must differ from that of an earlier registration if the node was removed
+     */
+    static byte[] registration(int directory) {
+        var peer = new RegisteredNode(PEER, new UUID(directory, PEER), UNREACHABLE, UNREACHABLE, MAX_REPLICAS, "");
+        return Inputs.of(Stream.of(Commands.registerNode(peer, Format.NEWEST_LEVEL), Commands.undrainNode(PEER))
+                .map(command -> Utils.toArray(MetadataCodec.encodeCommand(command, Format.NEWEST_LEVEL)))
+                .map(command -> proposal(new Choices(new byte[0]), command))
+                .toList());
+    }
+
+    /** Returns the payload of a call. */
+    static byte[] payload(String method, byte[] request) {
+        return Bytes.concat(Inputs.bytes((char) method.length() + method), request);
+    }
+
+    static byte[] command(Choices choices) {
+        return new ProtoGenerator(choices, PeerGrammar::usualInCommand).generate(Command.getDescriptor());
+    }
+
+    private static Template call(String method, Descriptor request) {
+        return new Template("CALL " + method, List.of(), choices -> {
+            var generator = new ProtoGenerator(choices, field -> switch (field.getName()) {
+                case "node_id", "candidate_id", "coordinator" ->
+                    field.getJavaType() == FieldDescriptor.JavaType.INT ? PEER : null;
+                // An order is refused before its command is read, because the absent coordinator does not confirm it.
+                case "command" -> ProtoGenerator.ABSENT;
+                default -> null;
+            });
+            return Inputs.named("CALL", payload(method, generator.generate(request)));
+        });
+    }
+
+    private static Template seedMessage(String method, String group, List<String> earlier) {
+        List<String> after = new ArrayList<>(List.of("STREAM " + method));
+        after.addAll(earlier);
+        return new Template("MESSAGE " + method + "+".repeat(earlier.size()), after, choices -> {
+            var generator = new ProtoGenerator(
+                    choices, field -> field.getName().equals("group_id") ? ProtoGenerator.bytes(group) : null);
+            return Inputs.named("MESSAGE", generator.generate(SeedRequest.getDescriptor()));
+        });
+    }
+
+    private static Template proposal(String name, List<String> after, Function<Choices, byte[]> command) {
+        return new Template(name, after, choices -> proposal(choices, command.apply(choices)));
+    }
+
+    /** The layout is that of {@code ProposalRouter}. */
+    private static byte[] proposal(Choices choices, byte[] command) {
+        return Inputs.named(
+                "PROPOSE",
+                Bytes.concat(
+                        Inputs.bytes(choices.pick(List.of(Variables.METADATA_GROUP, Variables.PARTITION_GROUP))),
+                        Bytes.int32(0),
+                        Bytes.int32(Symbol.COUNTER.placeholder()),
+                        Bytes.int32((int) choices.number(PROPOSAL_TIMEOUT_MS, Integer.SIZE)),
+                        command));
+    }
+
+    private static @Nullable Object usualInCommand(FieldDescriptor field) {
+        String message = field.getContainingType().getName();
+        return switch (field.getName()) {
+            case "format" -> Format.METADATA_COMMAND.at(Format.NEWEST_LEVEL);
+            case "topic_id" -> ProtoGenerator.bytes(TOPIC_ID);
+            case "name" -> "topic" + Variables.UNIQUE;
+            case "directory_id" -> ByteStrings.of(new UUID(0, PEER));
+            // Removing the peer would end the search of this node, so the usual removal is of an unknown one.
+            case "node_id" -> message.equals("RemoveNode") ? PEER + 1 : PEER;
+            case "node_ids", "drain_node", "undrain_node", "outgoing", "lost_nodes" -> PEER;
+            case "newest_level", "level" -> Format.NEWEST_LEVEL;
+            case "partitions" ->
+                switch (message) {
+                    case "CreateTopic" -> 1;
+                    case "AlterTopic" -> 2;
+                    default -> null;
+                };
+            case "number" -> message.equals("ChangeTransactions") ? (long) Symbol.COUNTER.placeholder() : null;
+            case "producer_id" -> message.equals("BeginTransactions") ? -1L : (long) Symbol.PRODUCER_ID.placeholder();
+            case "epoch" -> message.equals("BeginTransactions") ? -1 : null;
+            case "new_producer_id", "producer_ids" -> (long) Symbol.PRODUCER_ID.placeholder();
+            case "key" -> field.getFullName().contains("AlterGroupConfigs") ? "consumer.session.timeout.ms" : null;
+            case "unset_configs" -> ProtoGenerator.ABSENT;
+            case "accept_key_order_break" -> true;
+            default -> null;
+        };
+    }
+}
