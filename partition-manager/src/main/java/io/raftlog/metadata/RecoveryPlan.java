@@ -154,6 +154,11 @@ public final class RecoveryPlan {
         return (highest / TERM_GAP + 2) * TERM_GAP;
     }
 
+    /** Whether a recovery may lie between two terms of a group. Each one continues at a multiple of the gap. */
+    public static boolean isBetween(long earlierTerm, long laterTerm) {
+        return earlierTerm / TERM_GAP < laterTerm / TERM_GAP;
+    }
+
     private static boolean hasEntries(ReplicaSurvey replica) {
         return replica.getLastTerm() > 0;
     }

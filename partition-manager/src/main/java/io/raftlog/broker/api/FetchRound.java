@@ -2,6 +2,7 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.api.FetchReply.Fetched;
 import io.raftlog.log.StoredBatches;
+import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.partition.FetchResult;
 import io.raftlog.partition.Isolation;
 import io.raftlog.partition.LocalPartition;
@@ -156,7 +157,8 @@ final class FetchRound {
      */
     private static Optional<FetchResult.Refused> truncation(LocalPartition partition, FetchRequest.Target target) {
         int epoch = partition.leadingEpoch();
-        if (target.leaderEpoch() <= 0 || target.leaderEpoch() >= epoch) {
+        // An election alone proves nothing: a deposed leader may briefly serve newer records under its old epoch.
+        if (target.leaderEpoch() <= 0 || !RecoveryPlan.isBetween(target.leaderEpoch(), epoch)) {
             return Optional.empty();
         }
         return partition

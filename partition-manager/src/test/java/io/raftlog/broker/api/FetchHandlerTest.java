@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.StoredBatches;
+import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
@@ -120,6 +121,22 @@ class FetchHandlerTest {
 
         assertThat(confirmed).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
         assertThat(unconfirmed).isEqualTo(ErrorCode.READ_UNAVAILABLE);
+    }
+
+    @Test
+    void onlyTheEpochOfARecoveryProvesATruncation() {
+        first.append(MemoryNode.batch(100));
+        first.confirmsLeadership = false;
+        var target = new FetchRequest.Target(first.id(), 9, MAX_BYTES, first.leaderEpoch);
+        FetchRequest request = new FetchRequest(Duration.ZERO, 1, MAX_BYTES, List.of(target));
+
+        first.leaderEpoch++;
+        ErrorCode afterElection = code(handler.read(request).join(), 0);
+        first.leaderEpoch = (int) (2 * RecoveryPlan.TERM_GAP);
+        ErrorCode afterRecovery = code(handler.read(request).join(), 0);
+
+        assertThat(afterElection).isEqualTo(ErrorCode.READ_UNAVAILABLE);
+        assertThat(afterRecovery).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
     }
 
     @Test
