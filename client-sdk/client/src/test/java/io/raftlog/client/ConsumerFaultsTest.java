@@ -106,6 +106,8 @@ class ConsumerFaultsTest {
                         .isThrownBy(() -> read(consumer, 1))
                         .returns(6L, OffsetOutOfRangeException::endOffset);
             }
+            consumer.seek(FIRST, 10);
+            assertThat(read(consumer, 6)).extracting(ConsumerRecord::offset).isEqualTo(offsets(10, 16));
             consumer.seek(FIRST, 6);
             assertThat(read(consumer, 10)).extracting(ConsumerRecord::offset).isEqualTo(offsets(6, 16));
         }

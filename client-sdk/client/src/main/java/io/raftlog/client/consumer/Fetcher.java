@@ -68,8 +68,12 @@ public final class Fetcher implements AutoCloseable {
         this.loop = new EventLoop("raftlog-consumer-" + THREAD_IDS.incrementAndGet(), router.clock());
     }
 
-    /** Fetches this partition from {@code offset} on. Data that was fetched for it earlier is discarded. */
-    public void read(TopicPartition partition, CachedTopic topic, long generation, long offset) {
+    /**
+     * Fetches this partition from {@code offset} on. Data that was fetched for it earlier is discarded.
+     *
+     * @param retry whether this repeats a failed fetch, which then still detects a truncation
+     */
+    public void read(TopicPartition partition, CachedTopic topic, long generation, long offset, boolean retry) {
         loop.execute(() -> {
             var fetch = new PartitionFetch(
                     partition,
@@ -79,8 +83,7 @@ public final class Fetcher implements AutoCloseable {
                     router.searchLeader(topic.partitionId(partition.partition())),
                     router.clock().nanoTime());
             PartitionFetch old = partitions.get(partition);
-            if (old != null && old.id.equals(fetch.id) && old.nextOffset == offset) {
-                // A fetch that is repeated after an error must not hide a truncation.
+            if (retry && old != null && old.nextOffset == offset) {
                 fetch.leaderEpoch = old.leaderEpoch;
             }
             forget(partition);
@@ -279,7 +282,9 @@ public final class Fetcher implements AutoCloseable {
 
         private void records(PartitionFetch partition, FetchedPartition part) {
             partition.search.succeeded(node);
-            partition.leaderEpoch = part.getLeaderEpoch();
+            if (part.getLeaderEpoch() > 0) {
+                partition.leaderEpoch = part.getLeaderEpoch();
+            }
             failingNodes.remove(node);
             BatchCheck checked = BatchCheck.of(
                     ByteStrings.arrayBacked(part.getBatches()), partition.nextOffset, partition.gapsAllowed);

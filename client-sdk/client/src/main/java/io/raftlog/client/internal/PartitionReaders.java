@@ -96,11 +96,15 @@ final class PartitionReaders<K, V> {
     }
 
     void seek(TopicPartition partition, long offset) {
+        fetchFrom(partition, offset, /* retry= */ false);
+    }
+
+    private void fetchFrom(TopicPartition partition, long offset, boolean retry) {
         Read target = require(partition);
         // Each seek uses a new generation, so that late responses for an earlier position are discarded.
         target.reader.seek(offset, ++generations);
         if (!target.suspended) {
-            fetcher.read(partition, target.topic, generations, offset);
+            fetcher.read(partition, target.topic, generations, offset, retry);
         }
     }
 
@@ -177,10 +181,10 @@ final class PartitionReaders<K, V> {
             Optional<FetchEvent.Failed> error = each.reader.error();
             if (error.isPresent() && !each.isPaused()) {
                 long position = each.reader.position();
-                // The seek restarts fetching, so that a later poll can succeed.
+                // Fetching restarts, so that a later poll can succeed.
                 FetchEvent.Failed why = error.get();
                 if (why.failure().code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
-                    seek(each.name, position);
+                    fetchFrom(each.name, position, /* retry= */ true);
                     throw new RefusedException(why.failure().refusal());
                 }
                 outOfRange(each.name, position, why);
@@ -193,7 +197,7 @@ final class PartitionReaders<K, V> {
             case EARLIEST -> seek(partition, why.logStartOffset());
             case LATEST -> seek(partition, why.highWatermark());
             case FAIL -> {
-                seek(partition, position);
+                fetchFrom(partition, position, /* retry= */ true);
                 throw new OffsetOutOfRangeException(partition, position, why.logStartOffset(), why.highWatermark());
             }
         }
