@@ -18,6 +18,12 @@ import java.util.stream.Stream;
 
 /** Binds the {@code Groups} service to its handler, and declares the permissions of each method. */
 final class GroupService {
+    /**
+     * The number of queries for the lag of a single group that run concurrently. Each waits a second or more for a
+     * partition without a leader, and {@code raftlog group lag} sends one for every group at once.
+     */
+    private static final int LAG_QUEUES = 32;
+
     private GroupService() {}
 
     static void bind(GrpcEndpoints endpoints, GroupHandler groups) {
@@ -51,6 +57,9 @@ final class GroupService {
                 (caller, request) -> groups.describe(request));
         endpoints.bulk(
                 GroupsGrpc.getGetGroupLagMethod(),
+                request -> request.getGroupIdsCount() == 1
+                        ? Math.floorMod(request.getGroupIds(0).hashCode(), LAG_QUEUES)
+                        : LAG_QUEUES,
                 request -> request.getGroupIdsCount() == 0
                         ? List.of(DESCRIBE.group(Permission.ANY))
                         : request.getGroupIdsList().stream()

@@ -39,6 +39,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -132,11 +133,25 @@ final class GrpcEndpoints {
             MethodDescriptor<Q, R> method,
             Function<Q, List<Permission>> permissions,
             BiFunction<Caller, Q, CompletableFuture<R>> handler) {
+        bulk(method, request -> 0, permissions, handler);
+    }
+
+    /**
+     * Binds a bulk method whose calls run one at a time in each of several queues.
+     *
+     * @param queue the number of a request's queue
+     */
+    <Q, R extends Message> void bulk(
+            MethodDescriptor<Q, R> method,
+            ToIntFunction<Q> queue,
+            Function<Q, List<Permission>> permissions,
+            BiFunction<Caller, Q, CompletableFuture<R>> handler) {
         bindUnary(
                 method,
                 true,
                 permissions,
-                (caller, request) -> inTurn(method, () -> handler.apply(caller, request)),
+                (caller, request) ->
+                        inTurn(List.of(method, queue.applyAsInt(request)), () -> handler.apply(caller, request)),
                 errorField(method));
     }
 
