@@ -92,6 +92,7 @@ final class HeartbeatValidator {
         if (request.memberEpoch() == JOIN_GROUP_MEMBER_EPOCH) {
             require(tasks.allMatch(HeartbeatValidator::isEmptyList), "a joining member must send empty lists of tasks");
             require(request.topology() != null, "a joining member must send its topology");
+            require(request.topology().epoch() >= 0, "the topology epoch must not be negative");
             subtopologies.stream()
                     .flatMap(subtopology -> subtopology.stateChangelogTopics().stream())
                     .forEach(HeartbeatValidator::validateChangelog);
