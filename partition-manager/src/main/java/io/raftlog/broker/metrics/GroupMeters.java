@@ -7,6 +7,7 @@ import io.raftlog.protocol.Names;
 import io.raftlog.protocol.v1.PartitionLag;
 import io.raftlog.protocol.v1.Rebalance;
 import io.raftlog.protocol.v1.RebalanceCause;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
@@ -25,6 +27,8 @@ import java.util.stream.Collectors;
 final class GroupMeters {
     /** The maximum number of (group, topic) pairs that are reported. Those with the largest lag are chosen. */
     private static final int MAX_SERIES = 1_000;
+
+    private static final int LABEL_PREFIX_LENGTH = 200;
 
     private final Gauges gauges;
     private final MeterRegistry registry;
@@ -45,11 +49,7 @@ final class GroupMeters {
         this.registry = registry;
     }
 
-    /** Groups with an id longer than a topic name are left out, because each series would repeat up to 32 KiB. */
-    void update(List<GroupReport> all) {
-        List<GroupReport> groups = all.stream()
-                .filter(group -> group.lag().getGroupId().length() <= Names.MAX_LENGTH)
-                .toList();
+    void update(List<GroupReport> groups) {
         List<TopicLag> lags = groups.stream()
                 .flatMap(group -> group.lag().getPartitionsList().stream()
                         .collect(Collectors.groupingBy(PartitionLag::getTopic))
@@ -78,7 +78,7 @@ final class GroupMeters {
         boolean known = partitions.stream().allMatch(lag -> lag.getRecords() >= 0);
         boolean timed = partitions.stream().allMatch(lag -> lag.getBehindMs() >= 0);
         return new TopicLag(
-                Tags.of("group", group, "topic", topic),
+                Tags.of("group", label(group), "topic", topic),
                 known ? partitions.stream().mapToLong(PartitionLag::getRecords).sum() : -1,
                 timed
                         ? partitions.stream()
@@ -86,6 +86,14 @@ final class GroupMeters {
                                 .max()
                                 .orElse(0)
                         : -1);
+    }
+
+    /** A long id is shortened to a prefix and a hash, because each series would repeat up to 32 KiB. */
+    private static String label(String groupId) {
+        return groupId.codePointCount(0, groupId.length()) <= Names.MAX_LENGTH
+                ? groupId
+                : groupId.substring(0, groupId.offsetByCodePoints(0, LABEL_PREFIX_LENGTH)) + "..."
+                        + UUID.nameUUIDFromBytes(groupId.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Counts the rebalances since the last scrape. The first scrape only sets the baseline. */
@@ -121,7 +129,7 @@ final class GroupMeters {
                 .description("Rebalances of a group")
                 .tags(
                         "group",
-                        group,
+                        label(group),
                         "cause",
                         cause.name().replace("REBALANCE_CAUSE_", "").toLowerCase(Locale.ROOT))
                 .register(registry);

@@ -12,15 +12,19 @@ import org.junit.jupiter.api.Test;
 
 class GroupMetersTest {
     @Test
-    void aGroupWithAVeryLongIdIsNoLabel() {
+    void veryLongGroupIdsAreShortenedToDistinctLabels() {
         var registry = new SimpleMeterRegistry();
         String longest = "g".repeat(Names.MAX_LENGTH);
 
-        new GroupMeters(new Gauges(registry), registry).update(List.of(report(longest), report(longest + "g")));
+        new GroupMeters(new Gauges(registry), registry)
+                .update(List.of(report(longest), report(longest + "a"), report(longest + "b")));
 
-        assertThat(registry.getMeters())
-                .map(meter -> meter.getId().getTag("group"))
-                .containsOnly(longest);
+        assertThat(registry.getMeters().stream()
+                        .map(meter -> meter.getId().getTag("group"))
+                        .distinct())
+                .hasSize(3)
+                .contains(longest)
+                .allSatisfy(label -> assertThat(label).hasSizeLessThanOrEqualTo(Names.MAX_LENGTH));
     }
 
     private static GroupReport report(String groupId) {

@@ -281,9 +281,12 @@ class KafkaClientsDataTest {
                 .toList();
     }
 
+    /** The start of a group's series. The label of a long id continues with a hash. */
     private static String lagMetric(String group) {
-        return "raftlog_group_lag_records{cluster=\"" + cluster.clusterId() + "\",group=\""
-                + group.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + "\",";
+        String label = group.length() > Names.MAX_LENGTH
+                ? group.substring(0, 200) + "..."
+                : group.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + "\",";
+        return "raftlog_group_lag_records{cluster=\"" + cluster.clusterId() + "\",group=\"" + label;
     }
 
     private static String metrics() throws Exception {
