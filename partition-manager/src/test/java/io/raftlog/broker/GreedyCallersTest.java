@@ -51,7 +51,10 @@ import org.junit.jupiter.api.Test;
 @Slow("holds calls open for as long as a node allows")
 class GreedyCallersTest extends AttackedNode {
     private static final byte[] PREAMBLE = "RLRAFT\0\2".getBytes(US_ASCII);
-    private static final int FLOOD = 1_000_000;
+
+    /** More than the socket buffers of both directions hold, so the writer cannot finish before a slow node reacts. */
+    private static final int FLOOD_BYTES = 256 << 20;
+
     private static final int MANY_STREAMS = 1_500;
     /**
      * Less than the node's flow-control window for a stream, but more than half of it, which is the point at which the
@@ -190,7 +193,7 @@ class GreedyCallersTest extends AttackedNode {
             if (inHeaders) {
                 caller.send(RawHttp2.HEADERS, 0, 1, new byte[] {(byte) 0x83});
             }
-            for (int i = 0; i < FLOOD; i++) {
+            for (int written = 0; written < FLOOD_BYTES; written += frame.length) {
                 caller.write(frame);
             }
         }
