@@ -301,9 +301,10 @@ public final class PartitionLog implements Closeable {
             }
             SegmentSwap swap = new SegmentSwap(disk, cleaned.files());
             swap.begin();
-            sealed.forEach(old -> old.file().detach());
-            swap.finish(sealed.stream().map(Segment::baseOffset).toList());
+            // A reader that finds a detached file closed retries, so the new view must be published first.
             publish(current -> current.replaced(sealed, cleaned));
+            sealed.forEach(Segment::detach);
+            swap.finish(sealed.stream().map(Segment::baseOffset).toList());
             cleaned.file().unpin();
             cleaned.saveIndexes(disk);
             disk.syncDirectory(directory);
@@ -320,7 +321,7 @@ public final class PartitionLog implements Closeable {
      * crash undid only some deletions, the log would have a gap.
      */
     private void delete(Segment segment) throws IOException {
-        segment.file().detach();
+        segment.detach();
         disk.delete(segment.path());
         disk.syncDirectory(directory);
         deleteIndexes(segment.files());
@@ -409,7 +410,7 @@ public final class PartitionLog implements Closeable {
         } finally {
             for (Segment segment : view.segments()) {
                 // A seed may take the place of the directory while readers remain.
-                segment.file().detach();
+                segment.detach();
                 segment.release();
             }
         }

@@ -86,6 +86,14 @@ public final class Segment {
         return false;
     }
 
+    /** Must be called before the file is deleted or replaced. Its readers can continue until it is evicted. */
+    void detach() {
+        if (refCount.get() > 1) {
+            file.reopen();
+        }
+        file.detach();
+    }
+
     /** Releases one reference, and closes the file if it was the last. */
     void release() throws IOException {
         if (refCount.decrementAndGet() == 0) {

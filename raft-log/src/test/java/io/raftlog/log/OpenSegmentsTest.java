@@ -1,10 +1,12 @@
 package io.raftlog.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.KeyedLog.Entry;
 import io.raftlog.log.compaction.LogCleaner;
+import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.FileCache.FileGoneException;
 import io.raftlog.log.disk.ForwardingDisk;
@@ -15,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,7 +30,20 @@ class OpenSegmentsTest {
     private static final int SEGMENTS = 20;
 
     private final LogSettings settings = new LogSettings(200, 100, new FileCache(CACHED));
-    private final ForwardingDisk disk = new ForwardingDisk();
+    private final ForwardingDisk disk = new ForwardingDisk() {
+        @Override
+        protected void beforeChange() {
+            beforeChange.run();
+        }
+
+        @Override
+        public DiskFile open(Path file) throws IOException {
+            opened.incrementAndGet();
+            return super.open(file);
+        }
+    };
+    private final AtomicInteger opened = new AtomicInteger();
+    private Runnable beforeChange = () -> {};
 
     @TempDir
     private Path directory;
@@ -99,6 +115,24 @@ class OpenSegmentsTest {
 
             assertThat(first.read()).isEqualTo(before);
         }
+    }
+
+    @Test
+    void theLogIsReadableAtEveryStepOfACompaction() throws IOException {
+        beforeChange = () -> assertThatCode(() -> KeyedLog.entries(log)).doesNotThrowAnyException();
+
+        compact();
+
+        beforeChange = () -> {};
+    }
+
+    @Test
+    void aSegmentWithoutReadersIsDeletedWithoutBeingOpened() throws IOException {
+        opened.set(0);
+
+        log.deleteBefore(SEGMENTS);
+
+        assertThat(opened).hasValue(0);
     }
 
     @Test

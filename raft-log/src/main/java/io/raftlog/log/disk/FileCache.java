@@ -105,19 +105,18 @@ public final class FileCache {
             evict();
         }
 
-        /**
-         * Must be called before the path is deleted or given to another file. Readers can continue until the file is
-         * evicted, but it is never opened again.
-         */
-        public void detach() {
+        /** Opens the file if it was evicted, and makes it the most recently used. A failure is left to the next read. */
+        public void reopen() {
             try {
                 run(open -> 0);
             } catch (IOException e) {
-                LOG.debug("cannot open {} for its last readers", path, e);
+                LOG.debug("cannot reopen {}", path, e);
             }
-            synchronized (this) {
-                detached = true;
-            }
+        }
+
+        /** Ensures that the path is never opened again, because it is about to be deleted or given to another file. */
+        public synchronized void detach() {
+            detached = true;
         }
 
         @Override
