@@ -110,17 +110,6 @@ final class LeaderTerms {
         wakeReaders.run();
     }
 
-    private void endIn(long ofTerm) {
-        synchronized (this) {
-            if (term != ofTerm) {
-                return;
-            }
-            term = 0;
-            stopLeading();
-        }
-        wakeReaders.run();
-    }
-
     private void stopLeading() {
         PartitionLeader ended = leader;
         leader = null;
@@ -145,12 +134,6 @@ final class LeaderTerms {
 
     private void proposeBarrier(long ofTerm) {
         if (term != ofTerm) {
-            return;
-        }
-        if (!group.get().status().leader()) {
-            // The callbacks for the start and the end of a term come from different threads, and may come in the wrong
-            // order.
-            endIn(ofTerm);
             return;
         }
         RaftGroupHandle own = group.get();

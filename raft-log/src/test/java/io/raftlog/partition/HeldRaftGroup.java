@@ -16,7 +16,6 @@ final class HeldRaftGroup implements RaftGroupHandle {
 
     final Deque<Held> held = new ConcurrentLinkedDeque<>();
     final List<PartitionLogCommand> committed = new ArrayList<>();
-    boolean leads = true;
     /** The result that {@link #readBarrier} returns. */
     CompletableFuture<Void> confirmed = CompletableFuture.completedFuture(null);
 
@@ -47,7 +46,7 @@ final class HeldRaftGroup implements RaftGroupHandle {
 
     @Override
     public RaftGroupStatus status() {
-        return new RaftGroupStatus(1, 1, leads, leads, 0, 0, List.of());
+        return new RaftGroupStatus(1, 1, true, true, 0, 0, List.of());
     }
 
     @Override

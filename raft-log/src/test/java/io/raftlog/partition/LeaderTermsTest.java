@@ -101,18 +101,6 @@ class LeaderTermsTest {
     }
 
     @Test
-    void aStaleLeaderTermEndsWithItsFirstFailedProposal() {
-        terms.begin(TERM);
-        group.leads = false;
-        leader().append(List.of(Batches.of("a"))).get(0);
-
-        group.failNext(new IOException("not the leader"));
-
-        assertThat(terms.term()).isZero();
-        assertThat(group.held).isEmpty();
-    }
-
-    @Test
     void theEndOfLeadershipWakesReadersAndFailsAppends() {
         terms.begin(TERM);
         PartitionLeader ended = leader();

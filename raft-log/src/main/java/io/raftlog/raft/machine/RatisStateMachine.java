@@ -330,7 +330,18 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         orHalt("entry " + index + " without command", () -> machine.passed(new EntryPosition(term, index)));
         if (leaderEntryApplied) {
             leaderEntryApplied = false;
-            orHalt("start of leadership in term " + term, () -> machine.leaderReady(term));
+            orHalt("start of leadership in term " + term, () -> beginLeadership(term));
+        }
+    }
+
+    /**
+     * Ratis reports the end of a leadership on another thread, possibly before its start. It changes the role first, so
+     * either the check here sees the end, or {@link #notifyNotLeader} is still to come.
+     */
+    private void beginLeadership(long term) {
+        machine.leaderReady(term);
+        if (!group().info().isLeader() || electedTerm > term) {
+            machine.leaderLost();
         }
     }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests when entry data is read from the cache, and when from the state machine's files. */
+/** Tests the orders in which Ratis may call a state machine, and when entry data is read from the cache. */
 class RatisLogBackedStateMachineTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final ByteString OLD = ByteString.copyFromUtf8("of the leader before");
@@ -166,6 +166,22 @@ class RatisLogBackedStateMachineTest {
         assertThat(files.damage).isEmpty();
     }
 
+    @Test
+    void aLeadershipThatEndsBeforeItsFirstEntryIsAppliedDoesNotRemain() throws Exception {
+        var files = new Files();
+        var machine = new DrivenMachine(folder, files, checkpointer, unreplicated);
+
+        machine.ratis.notifyLeaderReady();
+        machine.ratis.notifyNotLeader(List.of());
+        machine.ratis.notifyTermIndexUpdated(DrivenMachine.TERM, 0);
+        assertThat(files.leads).isFalse();
+
+        machine.lead(1, 1);
+        machine.ratis.notifyLeaderReady();
+        machine.ratis.notifyTermIndexUpdated(DrivenMachine.TERM + 1, 1);
+        assertThat(files.leads).isTrue();
+    }
+
     private static void accept(DrivenMachine machine, long index, ByteString data) {
         machine.write(index, data);
         machine.ratis.flush(index);
@@ -179,6 +195,17 @@ class RatisLogBackedStateMachineTest {
         private volatile long onDisk = Long.MAX_VALUE;
         private volatile @Nullable DamagedEntryException unreadable;
         private final List<String> damage = new CopyOnWriteArrayList<>();
+        private boolean leads;
+
+        @Override
+        public void leaderReady(long term) {
+            leads = true;
+        }
+
+        @Override
+        public void leaderLost() {
+            leads = false;
+        }
 
         @Override
         public long flush(long index) {
