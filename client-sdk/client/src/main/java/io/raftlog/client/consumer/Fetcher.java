@@ -69,11 +69,10 @@ public final class Fetcher implements AutoCloseable {
     }
 
     /**
-     * Fetches this partition from {@code offset} on. Data that was fetched for it earlier is discarded.
-     *
-     * @param retry whether this repeats a failed fetch, which then still detects a truncation
+     * Fetches this partition from {@code offset} on. Data that was fetched for it earlier is discarded. If the
+     * partition was not {@linkplain #stop stopped} and continues at the same offset, a truncation is still detected.
      */
-    public void read(TopicPartition partition, CachedTopic topic, long generation, long offset, boolean retry) {
+    public void read(TopicPartition partition, CachedTopic topic, long generation, long offset) {
         loop.execute(() -> {
             var fetch = new PartitionFetch(
                     partition,
@@ -83,7 +82,7 @@ public final class Fetcher implements AutoCloseable {
                     router.searchLeader(topic.partitionId(partition.partition())),
                     router.clock().nanoTime());
             PartitionFetch old = partitions.get(partition);
-            if (retry && old != null && old.nextOffset == offset) {
+            if (old != null && old.nextOffset == offset) {
                 fetch.leaderEpoch = old.leaderEpoch;
             }
             forget(partition);

@@ -96,15 +96,17 @@ final class PartitionReaders<K, V> {
     }
 
     void seek(TopicPartition partition, long offset) {
-        fetchFrom(partition, offset, /* retry= */ false);
+        // The leader epoch of the previous position says nothing about the new one.
+        fetcher.stop(partition);
+        fetchFrom(partition, offset);
     }
 
-    private void fetchFrom(TopicPartition partition, long offset, boolean retry) {
+    private void fetchFrom(TopicPartition partition, long offset) {
         Read target = require(partition);
         // Each seek uses a new generation, so that late responses for an earlier position are discarded.
         target.reader.seek(offset, ++generations);
         if (!target.suspended) {
-            fetcher.read(partition, target.topic, generations, offset, retry);
+            fetcher.read(partition, target.topic, generations, offset);
         }
     }
 
@@ -184,7 +186,7 @@ final class PartitionReaders<K, V> {
                 // Fetching restarts, so that a later poll can succeed.
                 FetchEvent.Failed why = error.get();
                 if (why.failure().code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
-                    fetchFrom(each.name, position, /* retry= */ true);
+                    fetchFrom(each.name, position);
                     throw new RefusedException(why.failure().refusal());
                 }
                 outOfRange(each.name, position, why);
@@ -197,7 +199,7 @@ final class PartitionReaders<K, V> {
             case EARLIEST -> seek(partition, why.logStartOffset());
             case LATEST -> seek(partition, why.highWatermark());
             case FAIL -> {
-                fetchFrom(partition, position, /* retry= */ true);
+                fetchFrom(partition, position);
                 throw new OffsetOutOfRangeException(partition, position, why.logStartOffset(), why.highWatermark());
             }
         }
