@@ -50,22 +50,22 @@ class DataDirectoryTest {
     void aDirectoryOfANewerFormatIsRefused() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=4", "format=5"));
+        Files.writeString(identity, Files.readString(identity).replace("format=5", "format=6"));
 
         assertThat(refusal(Map.of()).message())
                 .contains(identity.toString())
-                .contains("format 5")
-                .contains("understands 4");
+                .contains("format 6")
+                .contains("understands 5");
     }
 
     @Test
     void aDirectoryOfAnEarlierFormatIsRefusedAndLeftUnchanged() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=4", "format=3"));
+        Files.writeString(identity, Files.readString(identity).replace("format=5", "format=4"));
 
-        assertThat(refusal(Map.of()).toString()).contains("format 3", "raftlog backup", "raftlog restore");
-        assertThat(identity).content().contains("format=3");
+        assertThat(refusal(Map.of()).toString()).contains("format 4", "raftlog backup", "raftlog restore");
+        assertThat(identity).content().contains("format=4");
     }
 
     @Test
@@ -73,7 +73,7 @@ class DataDirectoryTest {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
 
-        Files.writeString(identity, "format=4\n");
+        Files.writeString(identity, "format=5\n");
         assertThat(refusal(Map.of()).message()).contains("damaged");
 
         Files.delete(identity);
