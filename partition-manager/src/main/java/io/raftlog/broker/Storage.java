@@ -75,7 +75,7 @@ record Storage(
                         new SeedReceiver(node.peerPort(), SeedSender.PARTITIONS), space::spare, downloads),
                 node.meter());
         node.resources()
-                .add(new PeriodicTask("replica-state", () -> state.update(replicas)))
+                .add(new PeriodicTask("replica-state", () -> state.update(replicas, System.nanoTime())))
                 .wake();
         node.measure(HeapShare.PRODUCERS, state::producerBytes);
         node.measure(HeapShare.SEGMENTS, () -> ReplicaStateLimits.segmentBytes(replicas));

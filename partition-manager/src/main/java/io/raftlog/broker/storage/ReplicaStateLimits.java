@@ -77,7 +77,7 @@ public final class ReplicaStateLimits {
     }
 
     /** Recomputes the limits, and expires idle producers. Returns the delay until the next call. */
-    public Duration update(OpenReplicas open) {
+    public Duration update(OpenReplicas open, long nowNanos) {
         Collection<PartitionReplica> replicas = open.replicas();
         boolean scarce = countProducers(
                 replicas.stream().mapToInt(PartitionReplica::producerCount).toArray());
@@ -88,7 +88,7 @@ public final class ReplicaStateLimits {
         for (PartitionReplica replica : replicas) {
             replica.maintainer().setSegmentLimit(segmentLimit);
             try {
-                replica.maintainer().expireProducers(System.nanoTime(), producerIdExpiration, scarce);
+                replica.maintainer().expireProducers(nowNanos, producerIdExpiration, scarce);
             } catch (IllegalStateException closed) {
                 LOG.debug("partition {} was closed while its producers expired", replica.id(), closed);
             }
