@@ -215,6 +215,12 @@ final class MembershipRules {
     }
 
     private Decision drainNode(int nodeId) {
+        if (draft.activeNodes().equals(Set.of(nodeId))) {
+            return refuse(
+                    ErrorCode.INVALID_PLACEMENT,
+                    "node " + nodeId + " is the only active node",
+                    "add a node first: raftlog local add, or start a server with a new node.id");
+        }
         return draft.nodes().containsKey(nodeId)
                 ? leave(nodeId, NodeState.DRAINING)
                 : draft.refused(unknownNode(nodeId));

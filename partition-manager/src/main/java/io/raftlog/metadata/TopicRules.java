@@ -107,8 +107,7 @@ public final class TopicRules {
         if (replicationFactor > nodes) {
             return Optional.of(new Refusal(
                     ErrorCode.INVALID_REPLICATION_FACTOR,
-                    "replication factor " + replicationFactor + " is more than the " + nodes
-                            + " nodes that have registered",
+                    "replication factor " + replicationFactor + " is more than the " + nodes + " active nodes",
                     "start more nodes, or use replication factor " + (nodes >= 3 ? 3 : 1)));
         }
         return Optional.empty();

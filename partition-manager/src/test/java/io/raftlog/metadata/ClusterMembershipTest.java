@@ -62,6 +62,14 @@ class ClusterMembershipTest {
         metadata.acceptWithoutEffect(Commands.rebuildReplica(partition, incoming));
     }
 
+    @Test
+    void theOnlyActiveNodeCannotBeDrainedEvenWithoutTopics() {
+        metadata.nodes(2);
+        metadata.accept(Commands.drainNode(2));
+
+        assertThat(metadata.refuse(Commands.drainNode(1)).message()).isEqualTo("node 1 is the only active node");
+    }
+
     private PartitionId partition() {
         return metadata.create("orders", 1, 3).partitionId(0);
     }

@@ -121,8 +121,10 @@ final class Laws implements FailStop, AutoCloseable {
 
     private void logged(ILoggingEvent event) {
         String message = event.getFormattedMessage();
-        if (message.contains("Failed to parse Consumer Protocol")) {
-            // A classic member's subscription is opaque. Kafka's coordinator warns if it cannot read one, and goes on.
+        if (message.contains("Failed to parse Consumer Protocol")
+                || message.contains("because the embedded consumer protocol is malformed")) {
+            // A classic member's subscription is opaque. If Kafka's coordinator cannot read one, it warns with the
+            // parser's exception, and keeps the group as a classic group.
             return;
         }
         String trace = ThrowableProxyUtil.asString(event.getThrowableProxy());

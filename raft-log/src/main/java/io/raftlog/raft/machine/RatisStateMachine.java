@@ -14,6 +14,7 @@ import io.raftlog.raft.ratis.ProposalRouter;
 import io.raftlog.raft.ratis.RatisGroup;
 import io.raftlog.raft.transport.AppendValidator;
 import io.raftlog.raft.transport.PeerIds;
+import io.raftlog.raft.workaround.LeaderEvents;
 import io.raftlog.raft.workaround.ListenerTimers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -346,8 +347,9 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     }
 
     @Override
-    public void notifyNotLeader(Collection<TransactionContext> pendingEntries) {
+    public void notifyNotLeader(Collection<TransactionContext> pendingEntries) throws IOException {
         orHalt("end of leadership", machine::leaderLost);
+        LeaderEvents.awaitCurrent(group().division());
     }
 
     @Override

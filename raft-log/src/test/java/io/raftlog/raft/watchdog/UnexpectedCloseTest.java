@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,35 @@ class UnexpectedCloseTest {
         host.close();
 
         assertThat(halts).isEmpty();
+    }
+
+    @Test
+    void aRemovedLeaderKeepsItsLogOpenDuringAnEvent() throws Exception {
+        RaftMember alone = LoopbackMembers.alone();
+        try (RaftHost host = start(alone, (position, command) -> command.duplicate())) {
+            host.addGroup(GROUP, List.of(alone));
+            assertThat(propose(host, alone)).succeedsWithin(DEADLINE);
+            var division = host.raftServer().getDivision(RaftGroupId.valueOf(GROUP));
+            var removal = new FutureTask<>(() -> {
+                host.removeGroup(GROUP);
+                return GROUP;
+            });
+
+            // Ratis handles a leader's events under this lock.
+            synchronized (division) {
+                new Thread(removal).start();
+                await().until(() -> removal.isDone() || isCloseBlocked());
+                assertThat(division.getRaftLog().getEntries(0, 1)).hasSize(1);
+            }
+
+            assertThat(removal).succeedsWithin(DEADLINE);
+        }
+    }
+
+    private static boolean isCloseBlocked() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .anyMatch(thread ->
+                        thread.getName().startsWith("raft-host-close") && thread.getState() == Thread.State.BLOCKED);
     }
 
     @Slow("waits for the watchdog")

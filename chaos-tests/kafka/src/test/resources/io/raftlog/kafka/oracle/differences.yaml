@@ -315,6 +315,11 @@
   raftlog: "`group.max.groups`, `group.max.offsets`, `group.max.members`. With 4 GiB of heap they are 140,000, 700,000 and 100,000. Exceeding one of the first two returns `POLICY_VIOLATION`, unless an idle group can be evicted"
   reason: all of them are in memory
 
+- subject: group requests on which the coordinator fails
+  kafka: returns `UNKNOWN_SERVER_ERROR`, or closes the connection
+  raftlog: returns `STREAMS_INVALID_TOPOLOGY` for a topology with repeated entries or invalid indexes, and for a group with endpoints whose source topics are missing; `INVALID_REQUEST` for repeated tags or tasks, and for a member id that would be too long; `UNKNOWN_MEMBER_ID` for an `OffsetFetch` with an epoch and no member id
+  reason: the error names the cause
+
 - subject: memory of groups
   kafka: has no limit
   raftlog: returns `POLICY_VIOLATION` for new groups and members above `group.max.bytes`, which follows the heap, and for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks

@@ -8,6 +8,7 @@ import com.google.re2j.PatternSyntaxException;
 import io.raftlog.broker.runtime.Patterns;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -16,7 +17,10 @@ import org.apache.kafka.common.errors.UnsupportedAssignorException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.CopartitionGroup;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.KeyValue;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskIds;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
 import org.jspecify.annotations.Nullable;
 
@@ -96,11 +100,55 @@ final class HeartbeatValidator {
             subtopologies.stream()
                     .flatMap(subtopology -> subtopology.stateChangelogTopics().stream())
                     .forEach(HeartbeatValidator::validateChangelog);
+            validateStructure(subtopologies);
         } else {
             require(
                     tasks.map(Objects::isNull).distinct().count() == 1,
                     "active, standby and warm-up tasks must be sent together or not at all");
             require(request.topology() == null, "only a joining member may send a topology");
+        }
+        require(
+                request.clientTags() == null || isDistinct(request.clientTags(), KeyValue::key),
+                "a client tag is repeated");
+        require(
+                Stream.of(request.activeTasks(), request.standbyTasks())
+                        .allMatch(list -> list == null || isDistinct(list, TaskIds::subtopologyId)),
+                "a list of tasks repeats a subtopology");
+    }
+
+    /** Refuses the topologies on which the Kafka library fails with an internal error. Kafka does not check these. */
+    private static void validateStructure(List<Subtopology> subtopologies) {
+        requireValidTopology(isDistinct(subtopologies, Subtopology::subtopologyId), "repeats a subtopology id");
+        for (Subtopology subtopology : subtopologies) {
+            for (List<TopicInfo> topics :
+                    List.of(subtopology.repartitionSourceTopics(), subtopology.stateChangelogTopics())) {
+                requireValidTopology(isDistinct(topics, TopicInfo::name), "repeats an internal topic");
+                for (TopicInfo topic : topics) {
+                    requireValidTopology(topic.partitions() >= 0, "has a negative partition count");
+                    requireValidTopology(
+                            isDistinct(topic.topicConfigs(), KeyValue::key), "repeats a setting of a topic");
+                }
+            }
+            for (CopartitionGroup group : subtopology.copartitionGroups()) {
+                requireValidTopology(
+                        areIndexes(group.sourceTopics(), subtopology.sourceTopics())
+                                && areIndexes(group.repartitionSourceTopics(), subtopology.repartitionSourceTopics()),
+                        "has a copartition group with an index that is out of range");
+            }
+        }
+    }
+
+    private static <T> boolean isDistinct(List<T> entries, Function<T, String> key) {
+        return entries.stream().map(key).distinct().count() == entries.size();
+    }
+
+    private static boolean areIndexes(List<Short> indexes, List<?> list) {
+        return indexes.stream().allMatch(index -> index >= 0 && index < list.size());
+    }
+
+    private static void requireValidTopology(boolean condition, String fault) {
+        if (!condition) {
+            throw new StreamsInvalidTopologyException("the topology " + fault);
         }
     }
 

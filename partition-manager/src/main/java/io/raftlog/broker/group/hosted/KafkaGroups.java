@@ -7,12 +7,15 @@ import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -27,6 +30,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.StreamsInvalidTopologyException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -77,6 +81,7 @@ import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorOperationExceptionHelper;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
@@ -84,6 +89,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.api.assignor.PartitionAssignor;
 import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
+import org.apache.kafka.coordinator.group.streams.topics.EndpointToPartitionsManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -100,6 +106,8 @@ public final class KafkaGroups {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaGroups.class);
     /** The first version of TxnOffsetCommit that supports TRANSACTION_ABORTABLE (KIP-890). */
     private static final short FIRST_VERSION_WITH_ABORTABLE = 4;
+    /** The id of a classic member is its instance id or client id, followed by a hyphen and a UUID. */
+    private static final int MEMBER_ID_SUFFIX_BYTES = 37;
 
     private final HostedGroups groups;
     private final LatestMetadata images;
@@ -116,7 +124,7 @@ public final class KafkaGroups {
     }
 
     public CompletableFuture<JoinGroupResponseData> join(RequestContext context, JoinGroupRequestData request) {
-        Errors invalid = validate(request);
+        Errors invalid = validate(context.clientId(), request);
         if (invalid != Errors.NONE) {
             return CompletableFuture.completedFuture(
                     new JoinGroupResponseData().setMemberId(request.memberId()).setErrorCode(invalid.code()));
@@ -141,9 +149,14 @@ public final class KafkaGroups {
         return joined;
     }
 
-    private Errors validate(JoinGroupRequestData request) {
+    private Errors validate(String clientId, JoinGroupRequestData request) {
         if (request.groupId().isEmpty()) {
             return Errors.INVALID_GROUP_ID;
+        }
+        // A member id that is too long for a protocol string would fail the responses and records of its whole group.
+        String memberIdPrefix = Objects.requireNonNullElse(request.groupInstanceId(), clientId);
+        if (Utils.utf8Length(memberIdPrefix) + MEMBER_ID_SUFFIX_BYTES > Names.MAX_ID_BYTES) {
+            return Errors.INVALID_REQUEST;
         }
         return request.sessionTimeoutMs() < config.classicGroupMinSessionTimeoutMs()
                         || request.sessionTimeoutMs() > config.classicGroupMaxSessionTimeoutMs()
@@ -240,7 +253,7 @@ public final class KafkaGroups {
                         request.memberEpoch(),
                         () -> HeartbeatValidator.validate(request),
                         capacity -> capacity.requireRoomForTasks(request, images.latest()),
-                        library -> library.streamsGroupHeartbeat(context, request))
+                        library -> streamsHeartbeat(library, context, request))
                 .exceptionally(failure -> {
                     ApiError error = apiError(failure);
                     var response = new StreamsGroupHeartbeatResponseData()
@@ -248,6 +261,21 @@ public final class KafkaGroups {
                             .setErrorMessage(error.message());
                     return new StreamsGroupHeartbeatResult(response, Map.of());
                 });
+    }
+
+    private static CoordinatorResult<StreamsGroupHeartbeatResult, CoordinatorRecord> streamsHeartbeat(
+            GroupCoordinatorShard library, RequestContext context, StreamsGroupHeartbeatRequestData request) {
+        try {
+            return library.streamsGroupHeartbeat(context, request);
+        } catch (NoSuchElementException e) {
+            // The library cannot list the partitions of the members' endpoints unless the topology is configured.
+            if (Stream.of(e.getStackTrace())
+                    .noneMatch(frame -> frame.getClassName().equals(EndpointToPartitionsManager.class.getName()))) {
+                throw e;
+            }
+            throw new StreamsInvalidTopologyException("a source topic of the topology is missing, or one of its topics"
+                    + " has the wrong number of partitions; see the topics: raftlog topic list");
+        }
     }
 
     private <T> CompletableFuture<T> memberHeartbeat(
@@ -401,6 +429,10 @@ public final class KafkaGroups {
     public CompletableFuture<OffsetFetchResponseGroup> offsets(
             RequestContext context, OffsetFetchRequestGroup request, boolean stable) {
         OffsetFetchRequestGroup known = request.duplicate();
+        if (request.memberId() == null && request.memberEpoch() >= 0) {
+            // The Kafka library looks up the member of a request that has an epoch, and fails on a null id.
+            known.setMemberId("");
+        }
         List<OffsetFetchResponseTopics> unknown = new ArrayList<>();
         if (request.topics() != null) {
             known.setTopics(new ArrayList<>());

@@ -4,13 +4,14 @@ import io.raftlog.broker.api.Api;
 import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the first error in a response, for the request metrics. Kafka's messages have errors at different depths and
+ * Finds the first error in a response, for the request metrics, and abbreviates error messages. Kafka's messages have errors at different depths and
  * share only the field name, so this uses reflection.
  */
 final class ResponseErrors {
@@ -26,7 +27,36 @@ final class ResponseErrors {
         }
     };
 
+    /** The setters of the strings that are only for people to read, by their getters. */
+    private static final Map<String, String> MESSAGE_SETTERS =
+            Map.of("errorMessage", "setErrorMessage", "statusDetail", "setStatusDetail");
+
     private ResponseErrors() {}
+
+    /** Abbreviates the long messages at any depth of a response, and returns whether there were any. */
+    static boolean abbreviateMessages(Message message) {
+        boolean changed = false;
+        try {
+            for (Method getter : message.getClass().getMethods()) {
+                String setter = MESSAGE_SETTERS.get(getter.getName());
+                if (setter != null && getter.invoke(message) instanceof String text) {
+                    String abbreviated = KafkaErrors.abbreviate(text);
+                    message.getClass().getMethod(setter, String.class).invoke(message, abbreviated);
+                    changed |= abbreviated.length() < text.length();
+                }
+            }
+            for (Method getter : GETTERS.get(message.getClass())) {
+                if (getter.invoke(message) instanceof Collection<?> parts) {
+                    for (Object part : parts) {
+                        changed |= part instanceof Message nested && abbreviateMessages(nested);
+                    }
+                }
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot access a field of " + message.getClass(), e);
+        }
+        return changed;
+    }
 
     /** The name of the first error, or {@link Api#OK}. */
     static String nameIn(@Nullable Message response) {

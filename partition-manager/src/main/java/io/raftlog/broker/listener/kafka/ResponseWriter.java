@@ -58,7 +58,16 @@ final class ResponseWriter implements Writable {
         var header = new ResponseHeaderData().setCorrelationId(correlationId);
         short headerVersion = api.responseHeaderVersion(version);
         header.addSize(size, cache, headerVersion);
-        body.addSize(size, cache, version);
+        try {
+            body.addSize(size, cache, version);
+        } catch (RuntimeException e) {
+            // A message that quotes a caller's value may be too long. That is rare, so other responses are not
+            // searched.
+            if (ResponseErrors.abbreviateMessages(body)) {
+                return write(allocator, api, version, correlationId, body);
+            }
+            throw e;
+        }
         if (size.sizeExcludingZeroCopy() > MAX_BYTES) {
             throw new IllegalArgumentException("the response has " + size.sizeExcludingZeroCopy()
                     + " bytes, more than the " + MAX_BYTES + " that the heap allows: ask for less at a time");

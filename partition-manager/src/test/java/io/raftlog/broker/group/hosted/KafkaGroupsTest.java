@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -200,6 +201,18 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         groups.failOver(Integer.MAX_VALUE, false);
 
         assertThat(Errors.forCode(offsets(stable).errorCode())).isEqualTo(Errors.NOT_COORDINATOR);
+    }
+
+    @Test
+    void aJoinIsRefusedIfItsMemberIdWouldExceedAProtocolString() {
+        var request = new JoinGroupRequestData()
+                .setGroupId("classic")
+                .setSessionTimeoutMs(10_000)
+                .setGroupInstanceId("x".repeat(Short.MAX_VALUE));
+
+        var response = groups.await(kafka.join(context(ApiKeys.JOIN_GROUP, (short) 5), request));
+
+        assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.INVALID_REQUEST);
     }
 
     private void failOverAfter(int step, int chosen) {
