@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.TopicConfig;
@@ -33,6 +34,14 @@ public final class TopicConfigs {
      * topic.
      */
     private static final int MAX_VALUE_BYTES = Short.MAX_VALUE;
+
+    /**
+     * Kafka's parser splits a list with a pattern that takes quadratic time in a run of whitespace. Every node parses
+     * the value when it applies the change, and again when it replays its Raft log.
+     */
+    private static final int MAX_WHITESPACE_RUN = 64;
+
+    private static final Pattern LONG_WHITESPACE = Pattern.compile("(?<!\\s)\\s{" + (MAX_WHITESPACE_RUN + 1) + "}");
 
     private static final int MIB = 1024 * 1024;
     private static final long HOUR_MS = 60L * 60 * 1000;
@@ -158,6 +167,12 @@ public final class TopicConfigs {
     }
 
     private static Optional<Refusal> checkSize(String key, String value) {
+        if (LONG_WHITESPACE.matcher(value.trim()).find()) {
+            return Optional.of(new Refusal(
+                    ErrorCode.INVALID_CONFIG,
+                    "the value of " + key + " has more than " + MAX_WHITESPACE_RUN + " spaces in a row",
+                    "remove them"));
+        }
         return value.getBytes(StandardCharsets.UTF_8).length <= MAX_VALUE_BYTES
                 ? Optional.empty()
                 : Optional.of(new Refusal(

@@ -58,6 +58,14 @@ class TopicConfigsTest {
     }
 
     @Test
+    void aLongRunOfWhitespaceIsRefusedBeforeKafkasParserSeesIt() {
+        assertThat(TopicConfigs.check(Map.of("cleanup.policy", "compact," + " ".repeat(64) + "delete"), 3))
+                .isEmpty();
+        assertThat(TopicConfigs.check(Map.of("cleanup.policy", "a" + " \t".repeat(33) + "b"), 3))
+                .hasValueSatisfying(refusal -> assertThat(refusal.message()).contains("64 spaces in a row"));
+    }
+
+    @Test
     void effectiveValuesLackTheSpacesThatKafkaAllowsAroundThem() {
         Map<String, String> set = Map.of("retention.ms", " 1000 ");
 
