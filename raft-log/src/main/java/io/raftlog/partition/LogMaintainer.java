@@ -65,6 +65,9 @@ public final class LogMaintainer {
     /** The last proposal of retention. No other is made while it is in flight. */
     private volatile CompletableFuture<?> advancing = CompletableFuture.completedFuture(null);
 
+    /** The latest roll of the Raft log. Requests do not wait for their roll, so they share the one in flight. */
+    private volatile CompletableFuture<?> rolling = CompletableFuture.completedFuture(null);
+
     /**
      * @param advance advances the log start offset if this replica leads
      * @param firstReplicatedOffset the first offset whose bytes the Raft log may still read
@@ -180,9 +183,9 @@ public final class LogMaintainer {
     public void compactWithoutDelay() throws IOException {
         requestedUpTo = machine.highWatermark().offset();
         log().roll();
-        if (machine.leaderTerm() != 0) {
-            // Roll the Raft log on every request. In an idle topic, replicating the roll command is also what
-            // propagates the commit index to the followers.
+        if (machine.leaderTerm() != 0 && rolling.isDone()) {
+            // Roll the Raft log even if it was rolled before. In an idle topic, replicating the roll command is also
+            // what propagates the commit index to the followers.
             rollRaftLog(requestedUpTo);
         }
     }
@@ -215,7 +218,7 @@ public final class LogMaintainer {
      */
     private void rollRaftLog(long highWatermark) {
         releasedBelow = highWatermark;
-        advance.apply(machine.logStartOffset()).thenAccept(result -> {
+        rolling = advance.apply(machine.logStartOffset()).thenAccept(result -> {
             if (!(result instanceof AppendResult.Appended)) {
                 releasedBelow = 0;
             }

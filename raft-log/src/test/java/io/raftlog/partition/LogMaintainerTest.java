@@ -115,6 +115,27 @@ class LogMaintainerTest {
     }
 
     @Test
+    void requestsForCompactionProposeOnceWhileTheProposalIsInFlight() throws IOException {
+        List<CompletableFuture<AppendResult>> proposals = new ArrayList<>();
+        maintainer = new LogMaintainer(
+                new PartitionId(new UUID(1, 0), 0),
+                machine,
+                offset -> {
+                    proposals.add(new CompletableFuture<>());
+                    return proposals.get(proposals.size() - 1);
+                },
+                () -> 0);
+
+        maintainer.compactWithoutDelay();
+        maintainer.compactWithoutDelay();
+        assertThat(proposals).hasSize(1);
+
+        proposals.get(0).complete(new AppendResult.Appended(0, false, 0));
+        maintainer.compactWithoutDelay();
+        assertThat(proposals).hasSize(2);
+    }
+
+    @Test
     void producerExpirationProposesOnceWhileItsProposalIsInFlight() {
         Duration idleTime = Duration.ofNanos(80);
         leader().append(List.of(batch("a", 1_000).build(PRODUCER, (short) 0, 0)));

@@ -53,7 +53,7 @@ final class ClusterService {
                 (caller, request) -> handlers.topics()
                         .delete(request.getName(), request.getDryRun())
                         .thenApply(deleted -> DeleteTopicResponse.getDefaultInstance()));
-        endpoints.unary(
+        endpoints.bulk(
                 ClusterGrpc.getGetCompactionMethod(),
                 request -> List.of((request.getWithoutDelay() ? ALTER : DESCRIBE)
                         .topic(Protos.uuid("topic_id", request.getTopicId()))),
