@@ -335,7 +335,9 @@ record Serving(
         TransactionCommands commands = new TransactionCommands(
                 consensus.metadata(),
                 () -> node.images().transactions().partitionBytes()
-                        > node.config().transactions().maxIdBytes());
+                        > node.config().transactions().maxIdBytes(),
+                (partition, producerId) ->
+                        storage.state().transactionRefusal(storage.replicas(), partition, producerId));
         TransactionMarkers markers = new TransactionMarkers(
                 node.images(), storage.replicas(), recovery.orphans(), coordinator::endTransaction, commands, clock);
         PeriodicTask marking = node.resources().add(new PeriodicTask("transactions", markers::pass));

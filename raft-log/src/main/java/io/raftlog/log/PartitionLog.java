@@ -99,6 +99,11 @@ public final class PartitionLog implements Closeable {
         return view.segments().size();
     }
 
+    /** The number of aborted transactions whose markers are in the log. */
+    public int abortedCount() {
+        return view.segments().stream().mapToInt(Segment::abortedCount).sum();
+    }
+
     /** The heap of all indexes, in bytes. */
     public long indexBytes() {
         return view.segments().stream().mapToLong(Segment::indexBytes).sum();
@@ -340,8 +345,9 @@ public final class PartitionLog implements Closeable {
 
     /**
      * Returns whole batches, starting with the batch that contains {@code offset} and ending at or before
-     * {@code endOffset}. The first non-empty batch is included even if it exceeds {@code maxBytes}. All non-empty
-     * batches come from the same segment. The range must be committed, and the caller must close the result.
+     * {@code endOffset}. The first non-empty batch is included even if it exceeds {@code maxBytes}, unless more than
+     * 128 empty batches precede it. All non-empty batches come from the same segment. The range must be committed, and
+     * the caller must close the result.
      *
      * @throws OffsetDeletedException if {@code offset} lies below the start
      */

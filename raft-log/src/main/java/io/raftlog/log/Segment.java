@@ -59,6 +59,10 @@ public final class Segment {
         return file;
     }
 
+    int abortedCount() {
+        return indexes.abortedCount();
+    }
+
     /** The heap of the segment's indexes, in bytes. */
     long indexBytes() {
         return indexes.heapBytes();

@@ -133,6 +133,10 @@ public final class SegmentIndexes {
         return transactions.overlapping(from, to, found);
     }
 
+    int abortedCount() {
+        return transactions.size();
+    }
+
     /** See {@link TransactionIndex#toBytesBelow}. */
     ByteBuffer abortedBelow(long offset) {
         return transactions.toBytesBelow(offset);

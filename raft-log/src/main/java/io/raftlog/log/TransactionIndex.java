@@ -47,6 +47,10 @@ final class TransactionIndex {
         return Optional.of(index);
     }
 
+    int size() {
+        return count;
+    }
+
     boolean isEmpty() {
         return count == 0;
     }

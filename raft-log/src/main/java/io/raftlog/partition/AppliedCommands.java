@@ -88,6 +88,10 @@ final class AppliedCommands {
         return state.producerCount();
     }
 
+    synchronized boolean hasProducer(long producerId) {
+        return state.hasProducer(producerId);
+    }
+
     synchronized boolean hasProducersIdleSince(long offset) {
         return state.hasProducersIdleSince(offset);
     }

@@ -468,6 +468,16 @@ public final class PartitionReplica implements LocalPartition {
         return machine.log().indexBytes();
     }
 
+    /** The number of aborted transactions whose markers this replica stores. */
+    public int abortedCount() {
+        return machine.log().abortedCount();
+    }
+
+    /** Whether this replica has state for the producer. */
+    public boolean hasProducer(long producerId) {
+        return machine.applied().hasProducer(producerId);
+    }
+
     /** The number of producers that this replica has state for. */
     public int producerCount() {
         return machine.applied().producerCount();

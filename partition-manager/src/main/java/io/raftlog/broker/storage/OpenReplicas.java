@@ -93,6 +93,11 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         return Optional.ofNullable(serving.get(id));
     }
 
+    /** Empty unless the replica is serving requests. */
+    Optional<PartitionReplica> replica(PartitionId id) {
+        return Optional.ofNullable(serving.get(id));
+    }
+
     /** All serving replicas. */
     Collection<PartitionReplica> replicas() {
         return List.copyOf(serving.values());

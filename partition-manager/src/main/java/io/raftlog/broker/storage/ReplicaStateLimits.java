@@ -1,10 +1,14 @@
 package io.raftlog.broker.storage;
 
 import io.raftlog.budget.HeapShare;
+import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +35,9 @@ public final class ReplicaStateLimits {
     /** The heap of a segment without its index entries. */
     private static final long SEGMENT_BYTES = 512;
 
+    /** The index of aborted transactions takes 52 bytes for each, so they may take about a tenth of the heap. */
+    private static final long HEAP_PER_ABORTED_TRANSACTION = 512;
+
     private final int maxProducers;
     private final Duration producerIdExpiration;
     private final long heap;
@@ -39,6 +46,7 @@ public final class ReplicaStateLimits {
     private volatile int ownProducerLimit = UNLIMITED;
     private volatile int producerLimit;
     private volatile long producerBytes;
+    private volatile int abortedLimit = UNLIMITED;
 
     /**
      * @param maxProducers the configured limit for one partition
@@ -76,11 +84,43 @@ public final class ReplicaStateLimits {
                 .sum();
     }
 
+    /**
+     * Decides whether a transaction may add a partition. The transaction's marker cannot be refused, and it adds a
+     * producer and an aborted transaction to the partition even if no batch precedes it.
+     *
+     * @return empty if this node's replica has room for both, or if the node has no replica
+     */
+    public Optional<Refusal> transactionRefusal(OpenReplicas open, PartitionId partition, long producerId) {
+        return open.replica(partition)
+                .flatMap(replica -> transactionRefusal(
+                        replica.hasProducer(producerId) ? 0 : replica.producerCount(), replica::abortedCount));
+    }
+
+    /** @param producers the partition's producers; 0 if the transaction's producer is among them */
+    Optional<Refusal> transactionRefusal(int producers, IntSupplier aborted) {
+        if (producers >= producerLimit) {
+            return Optional.of(new Refusal(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "a partition of the transaction has state for " + producers
+                            + " producers, the limit; idle ones expire after 15 minutes",
+                    "reuse transactional ids, or raise partition.max.producers or the heap on every node"));
+        }
+        if (abortedLimit != UNLIMITED && aborted.getAsInt() >= abortedLimit) {
+            return Optional.of(new Refusal(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "a partition of the transaction has " + aborted.getAsInt()
+                            + " aborted transactions, the limit for this node's heap",
+                    "delete old records with raftlog topic trim, or raise the heap on every node"));
+        }
+        return Optional.empty();
+    }
+
     /** Recomputes the limits, and expires idle producers. Returns the delay until the next call. */
     public Duration update(OpenReplicas open, long nowNanos) {
         Collection<PartitionReplica> replicas = open.replicas();
         boolean scarce = countProducers(
                 replicas.stream().mapToInt(PartitionReplica::producerCount).toArray());
+        countAborted(replicas.stream().mapToInt(PartitionReplica::abortedCount).toArray());
         // The other half of the share is for the indexes.
         int segmentLimit = fairLimit(
                 replicas.stream().mapToInt(PartitionReplica::segmentCount).toArray(),
@@ -94,6 +134,10 @@ public final class ReplicaStateLimits {
             }
         }
         return INTERVAL;
+    }
+
+    void countAborted(int[] counts) {
+        abortedLimit = fairLimit(counts, heap / HEAP_PER_ABORTED_TRANSACTION);
     }
 
     /** Returns whether idle producers should expire early. That starts before any partition reaches its limit. */

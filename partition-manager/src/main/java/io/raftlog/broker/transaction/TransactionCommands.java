@@ -5,13 +5,17 @@ import io.raftlog.common.Futures;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.ForwardedCommands;
 import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.transaction.PartitionIds;
 import io.raftlog.metadata.transaction.TransactionReply;
+import io.raftlog.metadata.v1.Partition;
 import io.raftlog.metadata.v1.TransactionChange;
+import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
@@ -33,22 +37,32 @@ public final class TransactionCommands {
 
     static final long ANY_EPOCH = 0;
 
+    /** Decides whether a partition has room for one more transaction of a producer. */
+    @FunctionalInterface
+    public interface PartitionLimits {
+        PartitionLimits NONE = (partition, producerId) -> Optional.empty();
+
+        Optional<Refusal> refusal(PartitionId partition, long producerId);
+    }
+
     private record Queued(
             TransactionChange command, long coordinatorEpoch, CompletableFuture<TransactionReply> reply) {}
 
     private final MetadataGroup group;
     private final BooleanSupplier full;
+    private final PartitionLimits limits;
     private final long sender = ThreadLocalRandom.current().nextLong();
     private final List<Queued> queue = new ArrayList<>();
     private boolean inFlight;
     private long entries;
 
     public TransactionCommands(MetadataGroup group) {
-        this(group, () -> false);
+        this(group, () -> false, PartitionLimits.NONE);
     }
 
     /** @param full whether open transactions have reached their memory limit, so that no partition may be added */
-    public TransactionCommands(MetadataGroup group, BooleanSupplier full) {
+    public TransactionCommands(MetadataGroup group, BooleanSupplier full, PartitionLimits limits) {
+        this.limits = limits;
         this.full = full;
         this.group = group;
     }
@@ -70,6 +84,13 @@ public final class TransactionCommands {
                     ErrorCode.METADATA_UNAVAILABLE,
                     "the partitions of open transactions take more heap than transactional.ids.max.bytes",
                     "retry after some have ended; see them: raftlog transaction list")));
+        }
+        for (Partition partition : command.getEnlist().getPartitionsList()) {
+            Optional<Refusal> refusal = limits.refusal(
+                    PartitionIds.fromProto(partition), command.getEnlist().getProducerId());
+            if (refusal.isPresent()) {
+                return CompletableFuture.completedFuture(new TransactionReply.Refused(refusal.get()));
+            }
         }
         Queued one = new Queued(command, coordinatorEpoch, new CompletableFuture<>());
         synchronized (this) {

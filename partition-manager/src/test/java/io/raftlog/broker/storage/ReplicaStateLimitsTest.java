@@ -61,6 +61,20 @@ class ReplicaStateLimitsTest {
         assertThat(leader.producerLimit()).isEqualTo(MAX_PER_PARTITION);
     }
 
+    @Test
+    void onlyAPartitionWithTooManyProducersOrAbortedTransactionsRefusesTransactions() {
+        ReplicaStateLimits node = node(HeapShare.MIN_HEAP);
+
+        node.countAborted(new int[] {300_000, 10});
+        assertThat(node.transactionRefusal(MAX_PER_PARTITION - 1, () -> 300_000))
+                .isEmpty();
+        assertThat(node.transactionRefusal(MAX_PER_PARTITION, () -> 0)).isPresent();
+
+        node.countAborted(new int[] {800_000, 10});
+        assertThat(node.transactionRefusal(0, () -> 800_000)).isPresent();
+        assertThat(node.transactionRefusal(0, () -> 10)).isEmpty();
+    }
+
     private static ReplicaStateLimits node(long heap) {
         return new ReplicaStateLimits(MAX_PER_PARTITION, Duration.ofDays(1), heap);
     }

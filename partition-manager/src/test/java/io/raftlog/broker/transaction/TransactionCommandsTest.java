@@ -11,10 +11,12 @@ import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -87,12 +89,30 @@ class TransactionCommandsTest {
 
     @Test
     void whileOpenTransactionsAreAtTheirLimitOnlyMorePartitionsAreRefused() {
-        var full = new TransactionCommands(group, () -> true);
+        var full = new TransactionCommands(group, () -> true, TransactionCommands.PartitionLimits.NONE);
         var partitions = Set.of(new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), 0));
 
         assertThat(full.send(TransactionChanges.enlist("t", 1, (short) 0, partitions, false, 0)))
                 .isCompletedWithValueMatching(TransactionCommandsTest::isUnavailable);
         assertThat(full.send(TransactionChanges.decide("t", 1, (short) 0, true, 0)))
+                .isNotDone();
+    }
+
+    @Test
+    void aFullPartitionIsNotAddedToATransactionBecauseItsMarkerCouldNotBeRefused() {
+        UUID topic = PartitionId.toTopicId(new UUID(5, 0));
+        Set<PartitionId> both = Set.of(new PartitionId(topic, 0), new PartitionId(topic, 1));
+        Refusal refusal = Refusal.of(ErrorCode.LIMIT_EXCEEDED, "full");
+        var limited = new TransactionCommands(
+                group,
+                () -> false,
+                (partition, producerId) ->
+                        Optional.of(refusal).filter(full -> partition.partition() == 1 && producerId == 2));
+
+        assertThat(limited.send(TransactionChanges.enlist("new", 2, (short) 0, both, false, 0)))
+                .isCompletedWithValue(new TransactionReply.Refused(refusal));
+        assertThat(group.proposals).isEmpty();
+        assertThat(limited.send(TransactionChanges.enlist("known", 1, (short) 0, both, false, 0)))
                 .isNotDone();
     }
 
