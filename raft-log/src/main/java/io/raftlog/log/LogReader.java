@@ -22,9 +22,10 @@ import java.util.function.Supplier;
 final class LogReader {
     /**
      * The maximum number of empty batches that a single read skips. Compaction merges adjacent empty batches within a
-     * segment, so long runs are rare.
+     * segment, so long runs are rare. Each costs a seek, and stays in the heap until the response is sent, whatever the
+     * limit of the read.
      */
-    private static final int MAX_LEADING_EMPTY_BATCHES = 10_000;
+    private static final int MAX_LEADING_EMPTY_BATCHES = 128;
 
     private final Disk disk;
     private final Path directory;
@@ -65,14 +66,12 @@ final class LogReader {
     /** See {@link PartitionLog#findCommitted}. */
     CommittedBatches findCommitted(long offset, long lastStableOffset, int maxBytes) throws IOException {
         return find(offset, lastStableOffset, maxBytes, (snapshot, range, limit) -> {
-            List<AbortedTransaction> aborted = snapshot.abortedIn(offset, lastStableOffset);
-            if (aborted.isEmpty()) {
-                return aborted;
+            if (!snapshot.mayHaveAbortedFrom(offset)) {
+                return List.of();
             }
+            // Search only up to the end of this read, or a consumer that catches up would take quadratic time.
             long end = range.segment().offsetAt(range.position() + range.length(), limit, lastStableOffset);
-            return aborted.stream()
-                    .filter(transaction -> transaction.firstOffset() < end)
-                    .toList();
+            return snapshot.abortedIn(offset, end);
         });
     }
 

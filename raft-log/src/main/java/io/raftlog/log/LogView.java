@@ -65,6 +65,16 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
         return found;
     }
 
+    /** Whether the segment of this offset, or a later one, has the marker of an aborted transaction. */
+    boolean mayHaveAbortedFrom(long offset) {
+        for (int i = indexOf(offset); i < segments.size(); i++) {
+            if (segments.get(i).abortedCount() > 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     long sizeBytes() {
         long total = activeBytes;
         for (int i = 0; i < segments.size() - 1; i++) {

@@ -12,6 +12,7 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
 import java.io.ByteArrayOutputStream;
@@ -82,6 +83,20 @@ class LogCleanerTest {
             }
         }
         assertThat(RecordBatches.in(Batches.read(log, 1, 3, 1))).hasSize(1);
+    }
+
+    @Test
+    void aSmallReadOfALongRunOfEmptyBatchesStaysSmall() throws IOException {
+        PartitionLog log = PartitionLog.open(directory, new LogSettings(1 << 20, 100), disk);
+        for (int offset = 0; offset < 500; offset++) {
+            log.append(
+                    List.of(new BatchSpan(offset, offset + 1, RecordBatch.HEADER_BYTES, RecordBatch.NO_TIMESTAMP)),
+                    List.of(EmptyBatch.spanning(offset, offset + 1, 3)));
+        }
+        put(log, "z", "end");
+
+        assertThat(Batches.read(log, 0, 501, 1).remaining()).isBetween(1, 8 << 10);
+        assertThat(RecordBatches.in(Batches.read(log, 0, 501, 1 << 20))).hasSize(501);
     }
 
     @Test

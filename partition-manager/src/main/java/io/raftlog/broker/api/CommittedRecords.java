@@ -1,6 +1,7 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.log.AbortedTransaction;
+import io.raftlog.log.compaction.AbortedRecords;
 import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
@@ -20,10 +21,11 @@ final class CommittedRecords {
      * @return the filtered batches; the same buffer if nothing is removed
      */
     static ByteBuffer of(ByteBuffer batches, List<AbortedTransaction> aborted) {
+        var abortedRecords = new AbortedRecords(aborted);
         ByteBuffer filtered = null;
         int position = 0;
         for (RecordBatch batch : RecordBatches.in(batches)) {
-            boolean keep = !batch.isControl() && !isAborted(batch, aborted);
+            boolean keep = !batch.isControl() && !abortedRecords.contains(batch);
             if (!keep && filtered == null) {
                 filtered = ByteBuffer.allocate(batches.remaining()).put(batches.slice(batches.position(), position));
             }
@@ -40,13 +42,5 @@ final class CommittedRecords {
             position += batch.sizeInBytes();
         }
         return filtered == null ? batches : filtered.flip();
-    }
-
-    private static boolean isAborted(RecordBatch batch, List<AbortedTransaction> aborted) {
-        return batch.isTransactional()
-                && aborted.stream()
-                        .anyMatch(transaction -> transaction.producerId() == batch.producerId()
-                                && transaction.firstOffset() <= batch.baseOffset()
-                                && batch.baseOffset() < transaction.lastOffset());
     }
 }

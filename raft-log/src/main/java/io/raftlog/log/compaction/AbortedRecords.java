@@ -13,16 +13,16 @@ import java.util.TreeMap;
  *
  * <p>Immutable.
  */
-final class AbortedRecords {
+public final class AbortedRecords {
     /** For each producer id, maps the first offset of each aborted transaction to the offset of its marker. */
     private final Map<Long, TreeMap<Long, Long>> markers = new HashMap<>();
 
-    AbortedRecords(Collection<AbortedTransaction> transactions) {
+    public AbortedRecords(Collection<AbortedTransaction> transactions) {
         transactions.forEach(transaction -> markers.computeIfAbsent(transaction.producerId(), id -> new TreeMap<>())
                 .put(transaction.firstOffset(), transaction.lastOffset()));
     }
 
-    boolean contains(RecordBatch batch) {
+    public boolean contains(RecordBatch batch) {
         if (!batch.isTransactional() || batch.isControl() || !markers.containsKey(batch.producerId())) {
             return false;
         }
