@@ -1,10 +1,12 @@
 package io.raftlog.broker.api;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -21,7 +23,8 @@ final class CatchUpEstimator {
     private record Sample(long atMs, long processed, long lag) {}
 
     private final LongSupplier nanoTime;
-    private final Map<String, Deque<Sample>> samples = new LinkedHashMap<>();
+    /** Keyed by a hash of the group id, because an id may have 32 KiB and its samples outlive the group. */
+    private final Map<UUID, Deque<Sample>> samples = new LinkedHashMap<>();
 
     CatchUpEstimator(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -35,7 +38,8 @@ final class CatchUpEstimator {
      */
     synchronized long estimateMs(String groupId, long processed, long lag) {
         Sample now = new Sample(TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong()), processed, lag);
-        Deque<Sample> window = samples.computeIfAbsent(groupId, id -> new ArrayDeque<>());
+        Deque<Sample> window = samples.computeIfAbsent(
+                UUID.nameUUIDFromBytes(groupId.getBytes(StandardCharsets.UTF_8)), id -> new ArrayDeque<>());
         while (!window.isEmpty() && now.atMs() - window.peekFirst().atMs() > WINDOW.toMillis()) {
             window.removeFirst();
         }

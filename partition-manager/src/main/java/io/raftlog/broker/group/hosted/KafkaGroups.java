@@ -109,6 +109,12 @@ public final class KafkaGroups {
     /** The id of a classic member is its instance id or client id, followed by a hyphen and a UUID. */
     private static final int MEMBER_ID_SUFFIX_BYTES = 37;
 
+    /**
+     * While no static member of a group rejoins, the library repeats its rebalance timer until their sessions expire.
+     * Without a minimum, one group would keep the coordinator's thread busy.
+     */
+    private static final int MIN_STATIC_REBALANCE_TIMEOUT_MS = 1_000;
+
     private final HostedGroups groups;
     private final LatestMetadata images;
     private final GroupCoordinatorConfig config;
@@ -128,6 +134,9 @@ public final class KafkaGroups {
         if (invalid != Errors.NONE) {
             return CompletableFuture.completedFuture(
                     new JoinGroupResponseData().setMemberId(request.memberId()).setErrorCode(invalid.code()));
+        }
+        if (request.groupInstanceId() != null) {
+            request.setRebalanceTimeoutMs(Math.max(MIN_STATIC_REBALANCE_TIMEOUT_MS, request.rebalanceTimeoutMs()));
         }
         // The library would count a repeated protocol as the support of another member, and then find no common one.
         Set<String> protocols = new HashSet<>();

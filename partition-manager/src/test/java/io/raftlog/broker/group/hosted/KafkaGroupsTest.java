@@ -9,7 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocolCollection;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -102,6 +105,34 @@ class KafkaGroupsTest extends KafkaGroupRequests {
     @Test
     void theFirstMemberOfAClassicGroupWaitsHalfASecondForOthers() {
         assertThat(join("classic", 500)).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void theRebalanceTimerOfAStaticMemberRunsForAtLeastASecond() {
+        var protocols = new JoinGroupRequestProtocolCollection();
+        protocols.add(new JoinGroupRequestProtocol().setName("p").setMetadata(new byte[0]));
+        var request = new JoinGroupRequestData()
+                .setGroupId("static")
+                .setGroupInstanceId("i")
+                .setProtocolType("other")
+                .setProtocols(protocols)
+                .setSessionTimeoutMs(60_000)
+                .setRebalanceTimeoutMs(0);
+        var joined = kafka.join(context(ApiKeys.JOIN_GROUP, (short) 5), request);
+        groups.settle();
+        groups.advance(500);
+        var member = groups.await(joined);
+
+        // The timer removes a member that has not synced.
+        groups.advance(400);
+        var heartbeat = new HeartbeatRequestData()
+                .setGroupId("static")
+                .setMemberId(member.memberId())
+                .setGenerationId(member.generationId());
+
+        assertThat(groups.await(kafka.heartbeat(context(ApiKeys.HEARTBEAT, (short) 3), heartbeat))
+                        .errorCode())
+                .isEqualTo(Errors.NONE.code());
     }
 
     /** The parameter selects the step after which the coordinator fails over, if any. */
