@@ -69,7 +69,7 @@ final class NodeDiagnostics {
         bundle.add(directory + "/files.txt", this::dataFiles);
         bundle.add(directory + "/ready.txt", () -> get("/health/ready"));
         bundle.add(directory + "/metrics.txt", () -> get("/metrics"));
-        bundle.add(directory + "/threads.txt", () -> Processes.threadDump(pid.call(), timeout));
+        bundle.add(directory + "/threads.txt", () -> ThreadDump.of(pid.call(), timeout));
         bundle.add(directory + "/process.txt", () -> Processes.kernelState(pid.call()));
     }
 

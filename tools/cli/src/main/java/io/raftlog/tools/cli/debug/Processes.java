@@ -3,7 +3,6 @@ package io.raftlog.tools.cli.debug;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cluster.ProcessIdentity;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -48,28 +47,6 @@ final class Processes {
         }
     }
 
-    /** Returns the JVM's thread dump, with locks and deadlocks. */
-    static String threadDump(long pid, Duration timeout) throws IOException, InterruptedException {
-        if (ProcessIdentity.of(pid).filter(ProcessIdentity::isPaused).isPresent()) {
-            throw CommandFailure.failed("process " + pid + " is stopped by a signal");
-        }
-        // jcmd sends SIGQUIT, which would kill any other program.
-        if (!isJava(pid)) {
-            throw CommandFailure.failed("process " + pid + " is not a JVM");
-        }
-        // Debian's JRE has the module of jcmd, but not its launcher.
-        return run(
-                timeout,
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx64m",
-                "-XX:TieredStopAtLevel=1",
-                "--module",
-                "jdk.jcmd/sun.tools.jcmd.JCmd",
-                Long.toString(pid),
-                "Thread.print",
-                "-l");
-    }
-
     /** Returns the kernel's view: memory, limits, and where each thread waits. It needs no help from the JVM. */
     static String kernelState(long pid) throws IOException {
         Path process = PROC.resolve(Long.toString(pid));
@@ -108,7 +85,7 @@ final class Processes {
         return output;
     }
 
-    private static boolean isJava(long pid) {
+    static boolean isJava(long pid) {
         // After an upgrade of Java, the kernel appends " (deleted)" to the path.
         return ProcessHandle.of(pid)
                 .flatMap(process -> process.info().command())
