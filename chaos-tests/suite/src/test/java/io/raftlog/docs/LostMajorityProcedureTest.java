@@ -41,6 +41,10 @@ class LostMajorityProcedureTest {
                     raftlog topic create single --partitions 3 --replicas 1
                     seq 30 | sed 's/.*/& &/' | raftlog produce single -f '%k %v\\n'
                     raftlog consume single --group billing --from start -n 30
+                    raftlog topic create large --partitions 3 --replicas 1
+                    head -c 13M /dev/urandom | base64 -w 100000 >lines
+                    for partition in 0 1 2; do raftlog produce large -p $partition --input lines -o json; done
+                    raftlog backup --to backups
                     """);
             hosts.run("rl3", "systemctl stop raftlog");
             hosts.replace("rl2");
@@ -67,6 +71,7 @@ class LostMajorityProcedureTest {
                     .containsPattern("group billing had .* it continues at 0")
                     .contains("recovered: ");
             hosts.run("rl1", "echo again | raftlog produce orders");
+            aBackupHasTheRecoveredHistory(hosts);
 
             hosts.run("rl2", installAndStart);
             assertThat(hosts.run("rl3", """
@@ -80,6 +85,22 @@ class LostMajorityProcedureTest {
             hosts.replace("rl1");
             assertThat(hosts.run("rl2", "raftlog consume orders -e").lines()).contains("hello", "again");
         }
+    }
+
+    /** The earlier backup has a file for each partition of the topic, but only the survivor's partition has its records. */
+    private static void aBackupHasTheRecoveredHistory(NetworkHosts hosts) {
+        hosts.run("rl1", """
+                for partition in 0 1 2; do echo new | raftlog produce large -p $partition; done
+                raftlog backup --to backups
+                raftlog restore backups --topic large --rename large=copy --apply
+                for topic in large copy; do raftlog consume $topic -e -f '%p %o %v\\n' | sort >$topic; done
+                cmp large copy
+                """);
+
+        assertThat(hosts.run("rl1", "grep -c ' new$' copy")).isEqualToIgnoringWhitespace("3");
+        assertThat(hosts.run("rl1", "find backups -name '*.log' -links 2").lines())
+                .as("the names of the one file that both backups share")
+                .hasSize(2);
     }
 
     private static String run(NetworkHosts hosts, MatchResult step) {

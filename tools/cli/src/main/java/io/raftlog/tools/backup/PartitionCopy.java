@@ -10,8 +10,10 @@ import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +76,7 @@ final class PartitionCopy {
         first = Workers.await(copies.firstOffset(id));
         long end = Workers.await(copies.endOffset(id));
         files.addAll(linker.from(first));
+        unlinkDiverged(end);
         next = files.isEmpty() ? first : files.get(files.size() - 1).end();
         try {
             boolean overtaken = copyTo(end) && compacted;
@@ -90,6 +93,36 @@ final class PartitionCopy {
             if (writer != null) {
                 writer.discard();
             }
+        }
+    }
+
+    /**
+     * Removes the linked files whose records the partition no longer has, because a recovery from a lost majority has
+     * truncated it. A batch includes its offset and leader epoch, so if one batch matches, all earlier ones do (Raft
+     * §5.3).
+     */
+    private void unlinkDiverged(long end) throws Exception {
+        while (!files.isEmpty()) {
+            RecordFile last = files.get(files.size() - 1);
+            if (last.end() <= end && matchesPartition(last)) {
+                return;
+            }
+            Files.delete(BackupFolder.child(folder, last.name()));
+            files.remove(last);
+        }
+    }
+
+    private boolean matchesPartition(RecordFile file) throws Exception {
+        try {
+            Iterator<RecordBatch> batches = RecordBatches.in(Workers.await(copies.read(id, file.end() - 1)))
+                    .iterator();
+            return batches.hasNext() && file.endsWith(folder, batches.next());
+        } catch (RaftlogException e) {
+            if (e.code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
+                throw e;
+            }
+            // Retention has deleted the file's records since the copy began.
+            return false;
         }
     }
 

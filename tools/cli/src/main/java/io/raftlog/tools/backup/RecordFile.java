@@ -8,6 +8,8 @@ import io.raftlog.tools.cli.output.CommandFailure;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +43,16 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
 
     String name() {
         return nameOf(first);
+    }
+
+    /** Returns whether the last bytes of the file are exactly this batch. */
+    boolean endsWith(Path folder, RecordBatch batch) throws IOException {
+        try (InputStream in = Files.newInputStream(BackupFolder.child(folder, name()))) {
+            long position = bytes - batch.sizeInBytes();
+            return position >= 0
+                    && in.skip(position) == position
+                    && ByteBuffer.wrap(in.readNBytes(batch.sizeInBytes())).equals(batch.buffer());
+        }
     }
 
     /** Validates each batch and passes it to the sink. The checksum of the whole file is verified last. */

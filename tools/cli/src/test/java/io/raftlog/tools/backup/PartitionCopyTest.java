@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.model.PartitionId;
 import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -18,10 +19,13 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests copying a partition that has five keys and is compacted after each write. Each read returns one record. */
+/** Tests copying a partition in which each write replaces the earlier record of its key. Each read returns one record. */
 class PartitionCopyTest implements Backup.Listener {
     @TempDir
     private Path folder;
@@ -31,6 +35,9 @@ class PartitionCopyTest implements Backup.Listener {
     private final List<String> warnings = new ArrayList<>();
     private Runnable afterEachRead = () -> {};
     private long end;
+
+    /** The offset from which batches have the leader epoch of a recovery. */
+    private long recoveredAt = Long.MAX_VALUE;
 
     @Test
     void aKeyThatIsOverwrittenDuringTheCopyIsBackedUp() throws Exception {
@@ -55,8 +62,38 @@ class PartitionCopyTest implements Backup.Listener {
         assertThat(warnings).singleElement().asString().contains("t/0", "may lack keys");
     }
 
+    /** Two earlier copies have the offsets 0 to 1 and 2 to 3. Then a recovery truncates the partition. */
+    @ParameterizedTest
+    @CsvSource({"4, 6, 2", "3, 6, 1", "3, 4, 1", "3, 3, 1", "2, 6, 1", "1, 6, 0", "0, 1, 0", "0, 0, 0"})
+    void onlyFilesThatThePartitionStillHasAreReused(int kept, int newEnd, int reusedFiles) throws Exception {
+        IntStream.range(0, 2).forEach(this::write);
+        List<RecordFile> earlier = copy(false, List.of()).files();
+        IntStream.range(2, 4).forEach(this::write);
+        earlier = copy(false, earlier).files();
+        recoveredAt = kept;
+        end = kept;
+        keysByOffset.tailMap(end).clear();
+        IntStream.range(kept, newEnd).forEach(this::write);
+
+        Manifest.Partition copied = copy(false, earlier);
+
+        List<ByteBuffer> batches = new ArrayList<>();
+        for (RecordFile file : copied.files()) {
+            file.read(folder, batch -> batches.add(batch.buffer()));
+        }
+        assertThat(batches)
+                .isEqualTo(LongStream.range(0, newEnd).mapToObj(this::read).toList());
+        assertThat(copied.end()).isEqualTo(newEnd);
+        assertThat(copied.files()).containsAll(earlier.subList(0, reusedFiles));
+        assertThat(folder.toFile().list()).hasSameSizeAs(copied.files());
+    }
+
     private void copy() throws Exception {
         IntStream.range(0, 5).forEach(this::write);
+        copy(true, List.of());
+    }
+
+    private Manifest.Partition copy(boolean compacted, List<RecordFile> linked) throws Exception {
         Copies cluster = (Copies) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {Copies.class},
@@ -67,7 +104,9 @@ class PartitionCopyTest implements Backup.Listener {
                     default -> throw new UnsupportedOperationException(method.getName());
                 });
         PartitionId id = new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0);
-        new PartitionCopy(cluster, id, "t/0", folder, this, files -> {}).run(true, first -> List.of());
+        List<Manifest.Partition> progress = new ArrayList<>();
+        new PartitionCopy(cluster, id, "t/0", folder, this, progress::add).run(compacted, first -> linked);
+        return progress.get(progress.size() - 1);
     }
 
     private void write(int key) {
@@ -81,7 +120,12 @@ class PartitionCopyTest implements Backup.Listener {
         RecordBatchBuilder batch = new RecordBatchBuilder(CompressionCodec.NONE, 1_000);
         assertThat(batch.tryAppend(0, null, null, List.of())).isTrue();
         ByteBuffer built = batch.build(-1, (short) -1, -1);
-        return ByteBuffer.allocate(built.remaining()).put(built).flip().putLong(0, record.getKey());
+        ByteBuffer prefix = RecordBatch.of(built).stampedPrefix(record.getKey(), record.getKey() < recoveredAt ? 1 : 2);
+        return ByteBuffer.allocate(built.remaining())
+                .put(built)
+                .rewind()
+                .put(prefix)
+                .rewind();
     }
 
     @Override
