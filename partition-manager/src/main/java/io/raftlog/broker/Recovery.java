@@ -40,6 +40,7 @@ record Recovery(
                         storage.directory(),
                         storage.replicas(),
                         generation));
+        node.notices().addFirst(survivor::notices);
         node.resources().add(new PeriodicTask("recovery-orders", survivor::run)).wake();
 
         var orphans = new OrphanedTransactions(

@@ -267,6 +267,10 @@ class LostMajorityTest {
             obstacle = nodes.files(1).blockWrites(metadataLog + "raft-meta.conf");
             eventually().until(() -> !apply(nodes, 1, plan.getPlanId()).hasError());
             eventually().until(() -> generation(nodes, 1).unfinished().isPresent());
+            eventually()
+                    .untilAsserted(() -> assertThat(nodes.status(1).getNoticesList())
+                            .extracting(Notice::getMessage)
+                            .anyMatch(message -> message.contains("node 1 cannot complete the recovery")));
             nodes.close();
             obstacle.close();
             executeOrderTwice(nodes, 1);

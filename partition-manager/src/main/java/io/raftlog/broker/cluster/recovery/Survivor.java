@@ -3,6 +3,7 @@ package io.raftlog.broker.cluster.recovery;
 import com.google.protobuf.Empty;
 import com.google.protobuf.MessageLite;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.broker.storage.OpenReplicas;
@@ -24,6 +25,8 @@ import io.raftlog.metadata.v1.SurveyRequest;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaState;
@@ -96,6 +99,8 @@ public final class Survivor implements AutoCloseable {
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(MAX_QUEUED_CALLS),
             DaemonThreads.named("raftlog-recovery-calls"));
+
+    private volatile List<StatusNotice> notices = List.of();
 
     /** Starts serving the calls of coordinators. */
     public Survivor(
@@ -272,11 +277,22 @@ public final class Survivor implements AutoCloseable {
             if (order.isPresent()) {
                 execute(order.get());
             }
+            notices = List.of();
             return POLL_INTERVAL;
         } catch (IOException e) {
             LOG.error("cannot recover the metadata group; it will be retried", e);
+            notices = List.of(new StatusNotice(
+                    ErrorCode.STORAGE_FAILED,
+                    "node " + self.nodeId() + " cannot complete the recovery from a lost majority: " + e,
+                    "free space on the disk of data.dir, or repair it; the node then continues by itself",
+                    Severity.PROBLEM));
             return FAILURE_BACKOFF;
         }
+    }
+
+    /** Reports an order that this node fails to execute, as on a full disk. */
+    public List<StatusNotice> notices() {
+        return notices;
     }
 
     private void execute(RecoveryOrder order) throws IOException {

@@ -97,7 +97,7 @@ final class ClusterRecover extends ChangingSubcommand {
         until(deadline, () -> isDone(applied));
         until(deadline, () -> rewindGroups(applied));
         until(deadline, () -> reportTransactions(applied));
-        say("recovered: the cluster accepts records. Next:  raftlog cluster health");
+        say("recovered: all partitions have a leader. Next:  raftlog cluster health");
         return ExitCode.OK;
     }
 
