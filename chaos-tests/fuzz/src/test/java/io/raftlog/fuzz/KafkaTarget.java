@@ -17,6 +17,7 @@ import java.util.Iterator;
 import java.util.Set;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.types.BoundField;
 import org.apache.kafka.common.protocol.types.Struct;
 import org.apache.kafka.common.requests.ResponseHeader;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to the Kafka port. A message is a header and a body; the length is added. The law: a closed connection,
- * or a response that matches Kafka's schema.
+ * or a response that matches Kafka's schema and has no internal error.
  */
 record KafkaTarget(FuzzedNode node) implements PortTarget {
     /** These wait for the other members of a group. */
@@ -79,7 +80,7 @@ record KafkaTarget(FuzzedNode node) implements PortTarget {
             ByteBuffer response = read(socket);
             if (api != null && api.isVersionSupported(version) && response.getInt(0) != BARRIER_ID) {
                 ResponseHeader.parse(response, api.responseHeaderVersion(version));
-                learn("", api.messageType.responseSchemas()[version].read(response), variables);
+                inspect("", api.messageType.responseSchemas()[version].read(response), variables);
                 assertThat(response.remaining()).as("bytes after the response").isZero();
                 if (api == ApiKeys.PRODUCE) {
                     read(socket);
@@ -96,14 +97,17 @@ record KafkaTarget(FuzzedNode node) implements PortTarget {
         }
     }
 
-    private static void learn(String name, @Nullable Object value, Variables variables) {
+    private static void inspect(String name, @Nullable Object value, Variables variables) {
         if (value instanceof Struct struct) {
             for (BoundField field : struct.schema().fields()) {
-                learn(field.def.name, struct.get(field), variables);
+                inspect(field.def.name, struct.get(field), variables);
             }
         } else if (value instanceof Object[] elements) {
-            Arrays.stream(elements).forEach(element -> learn(name, element, variables));
+            Arrays.stream(elements).forEach(element -> inspect(name, element, variables));
         } else if (value != null) {
+            if (name.endsWith("error_code")) {
+                assertThat(value).as("an internal error").isNotEqualTo(Errors.UNKNOWN_SERVER_ERROR.code());
+            }
             variables.learn(name, value);
         }
     }

@@ -317,7 +317,7 @@
 
 - subject: group requests on which the coordinator fails
   kafka: returns `UNKNOWN_SERVER_ERROR`, or closes the connection
-  raftlog: returns `STREAMS_INVALID_TOPOLOGY` for a topology with repeated entries or invalid indexes, and for a group with endpoints whose source topics are missing; `INVALID_REQUEST` for repeated tags or tasks, and for a member id that would be too long; `UNKNOWN_MEMBER_ID` for an `OffsetFetch` with an epoch and no member id
+  raftlog: returns `STREAMS_INVALID_TOPOLOGY` for a topology with repeated entries or invalid indexes; `INVALID_REQUEST` for repeated tags or tasks, and for a member id that would be too long; `UNKNOWN_MEMBER_ID` for an `OffsetFetch` with an epoch and no member id; `COORDINATOR_LOAD_IN_PROGRESS` for the upgrade of a classic group that has no protocol yet, and `GROUP_ID_NOT_FOUND` if its assignments overlap or name partitions that do not exist. A streams member with an endpoint gets the usual status while topics are missing
   reason: the error names the cause
 
 - subject: memory of groups

@@ -66,6 +66,7 @@ final class GroupOperations {
     private static final int WAITING_HEARTBEAT_SPEEDUP = 5;
 
     private final GroupCoordinatorShard library;
+    private final LibraryGuards guards;
     private final GroupIndex index;
     private final RebalanceHistory history;
     private final ShardOffsets offsets;
@@ -90,6 +91,7 @@ final class GroupOperations {
             Time time,
             Supplier<MetadataImage> image) {
         this.library = library;
+        this.guards = new LibraryGuards(library, image);
         this.index = index;
         this.history = history;
         this.offsets = new ShardOffsets(library, image);
@@ -106,6 +108,10 @@ final class GroupOperations {
 
     GroupCoordinatorShard library() {
         return library;
+    }
+
+    LibraryGuards guards() {
+        return guards;
     }
 
     GroupCapacity capacity() {
@@ -172,7 +178,7 @@ final class GroupOperations {
                 : request;
         var context = new SdkRequestContext(ApiKeys.CONSUMER_GROUP_HEARTBEAT, request.getClientId(), clientAddress);
         var result = sessions.heartbeat(
-                member, () -> library.consumerGroupHeartbeat(context, KafkaMessages.heartbeat(effective, member)));
+                member, () -> guards.consumerHeartbeat(context, KafkaMessages.heartbeat(effective, member)));
 
         var response = GroupHeartbeatResponse.newBuilder()
                 .setMemberEpoch(result.response().memberEpoch())

@@ -14,7 +14,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -30,7 +29,6 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.errors.StreamsInvalidTopologyException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -89,7 +87,6 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.api.assignor.PartitionAssignor;
 import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
-import org.apache.kafka.coordinator.group.streams.topics.EndpointToPartitionsManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -143,6 +140,7 @@ public final class KafkaGroups {
         request.protocols().removeIf(protocol -> !protocols.add(protocol.name()));
         CompletableFuture<JoinGroupResponseData> joined = new CompletableFuture<>();
         submit("join", operations -> {
+                    operations.guards().validateJoin(request);
                     operations.capacity().requireRoomForJoin(context.clientId(), request);
                     return operations.applyKafkaRequest(
                             request.groupId(),
@@ -241,7 +239,7 @@ public final class KafkaGroups {
                         request.memberEpoch(),
                         () -> HeartbeatValidator.validate(request, context.apiVersion(), assignors),
                         capacity -> {},
-                        library -> library.consumerGroupHeartbeat(context, request))
+                        guards -> guards.consumerHeartbeat(context, request))
                 .exceptionally(failure -> {
                     ApiError error = apiError(failure);
                     return new ConsumerGroupHeartbeatResponseData()
@@ -262,7 +260,7 @@ public final class KafkaGroups {
                         request.memberEpoch(),
                         () -> HeartbeatValidator.validate(request),
                         capacity -> capacity.requireRoomForTasks(request, images.latest()),
-                        library -> streamsHeartbeat(library, context, request))
+                        guards -> guards.streamsHeartbeat(context, request))
                 .exceptionally(failure -> {
                     ApiError error = apiError(failure);
                     var response = new StreamsGroupHeartbeatResponseData()
@@ -272,28 +270,13 @@ public final class KafkaGroups {
                 });
     }
 
-    private static CoordinatorResult<StreamsGroupHeartbeatResult, CoordinatorRecord> streamsHeartbeat(
-            GroupCoordinatorShard library, RequestContext context, StreamsGroupHeartbeatRequestData request) {
-        try {
-            return library.streamsGroupHeartbeat(context, request);
-        } catch (NoSuchElementException e) {
-            // The library cannot list the partitions of the members' endpoints unless the topology is configured.
-            if (Stream.of(e.getStackTrace())
-                    .noneMatch(frame -> frame.getClassName().equals(EndpointToPartitionsManager.class.getName()))) {
-                throw e;
-            }
-            throw new StreamsInvalidTopologyException("a source topic of the topology is missing, or one of its topics"
-                    + " has the wrong number of partitions; see the topics: raftlog topic list");
-        }
-    }
-
     private <T> CompletableFuture<T> memberHeartbeat(
             String groupId,
             String memberId,
             int memberEpoch,
             Runnable validation,
             Consumer<GroupCapacity> admission,
-            ShardWrite<T> heartbeat) {
+            Function<LibraryGuards, CoordinatorResult<T, CoordinatorRecord>> heartbeat) {
         try {
             validation.run();
         } catch (KafkaException invalid) {
@@ -311,7 +294,11 @@ public final class KafkaGroups {
                         operations.capacity().requireRoomForMember(new MemberKey(groupId, memberId));
                     }
                     admission.accept(operations.capacity());
-                    var result = operations.applyKafkaRequest(groupId, joins, new Trigger(cause, memberId), heartbeat);
+                    var result = operations.applyKafkaRequest(
+                            groupId,
+                            joins,
+                            new Trigger(cause, memberId),
+                            library -> heartbeat.apply(operations.guards()));
                     changed.set(!result.records().isEmpty());
                     return result;
                 })

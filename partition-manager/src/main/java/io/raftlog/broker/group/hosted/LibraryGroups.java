@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.coordinator.group.Group;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.GroupMetadataManager;
 import org.apache.kafka.coordinator.group.classic.ClassicGroup;
@@ -18,6 +19,7 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.Su
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.TopicInfo;
 import org.apache.kafka.coordinator.group.streams.StreamsGroup;
 import org.apache.kafka.coordinator.group.streams.StreamsTopology;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the state of the Kafka library that no record shows: the members of classic groups, which are written only
@@ -51,6 +53,11 @@ final class LibraryGroups {
 
     boolean exists(String groupId) {
         return groups.groupIds().contains(groupId);
+    }
+
+    @Nullable
+    Group find(String groupId) {
+        return exists(groupId) ? groups.group(groupId) : null;
     }
 
     /** Estimates the heap that a join takes, and remembers it in case the member stays pending. */
@@ -114,9 +121,7 @@ final class LibraryGroups {
     /** The number of tasks that the library would assign for a heartbeat, given the topics that exist now. */
     long tasks(StreamsGroupHeartbeatRequestData request, MetadataImage image) {
         Optional<StreamsTopology> stored =
-                exists(request.groupId()) && groups.group(request.groupId()) instanceof StreamsGroup group
-                        ? group.topology()
-                        : Optional.empty();
+                find(request.groupId()) instanceof StreamsGroup group ? group.topology() : Optional.empty();
         return Stream.concat(
                         stored.stream(),
                         Stream.ofNullable(request.topology()).map(StreamsTopology::fromHeartbeatRequest))

@@ -17,11 +17,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Endpoint;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Topology;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
 import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
 import org.junit.jupiter.api.Test;
 
@@ -68,6 +70,24 @@ class StreamsGroupsTest extends KafkaGroupRequests {
         groups.await(groups.coordinator().delete(GROUP));
 
         assertThat(groups.log.image().records()).isEmpty();
+    }
+
+    @Test
+    void aMemberWithAnEndpointIsToldThatItsSourceTopicIsMissing() {
+        var topology = new Topology()
+                .setSubtopologies(
+                        List.of(new Subtopology().setSubtopologyId("0").setSourceTopics(List.of("missing"))));
+
+        var joined = heartbeat(new StreamsGroupHeartbeatRequestData()
+                .setUserEndpoint(new Endpoint().setHost("host"))
+                .setRebalanceTimeoutMs(60_000)
+                .setTopology(topology)
+                .setActiveTasks(List.of())
+                .setStandbyTasks(List.of())
+                .setWarmupTasks(List.of()));
+
+        assertThat(joined.data().status())
+                .anyMatch(status -> status.statusCode() == Status.MISSING_SOURCE_TOPICS.code());
     }
 
     /** Starts a group with one member and waits for its tasks. Returns the partition of the internal topic. */
