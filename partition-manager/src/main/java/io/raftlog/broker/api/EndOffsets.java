@@ -14,6 +14,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Thread-safe.
  */
 final class EndOffsets {
+    /** Beyond this size the cache is cleared, which drops the partitions of deleted topics. */
+    private static final int MAX_CACHED = 10_000;
+
     private final LeaderQueries leaders;
     private final Map<PartitionId, Long> cached = new ConcurrentHashMap<>();
     private final Map<PartitionId, CompletableFuture<Long>> inFlight = new ConcurrentHashMap<>();
@@ -47,6 +50,9 @@ final class EndOffsets {
         leaders.offset(partition, new OffsetPosition.LastStable()).whenComplete((end, failure) -> {
             inFlight.remove(partition, result);
             if (failure == null) {
+                if (cached.size() > MAX_CACHED) {
+                    cached.clear();
+                }
                 cached.merge(partition, end.offset(), Math::max);
                 result.complete(end.offset());
             } else {

@@ -124,10 +124,20 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
         return images.latest()
                 .topic(partition.topicId())
                 .map(RegisteredTopic::name)
-                .map(name -> topics.computeIfAbsent(name, this::traffic));
+                .map(this::trafficOf);
     }
 
-    private Traffic traffic(String topic) {
+    private Traffic trafficOf(String topic) {
+        Traffic known = topics.get(topic);
+        if (known != null) {
+            return known;
+        }
+        // A node that is never scraped would otherwise keep the counters of every topic that it has served.
+        forgetDeletedTopics(images.latest());
+        return topics.computeIfAbsent(topic, this::newTraffic);
+    }
+
+    private Traffic newTraffic(String topic) {
         return new Traffic(
                 counter("raftlog.produce.bytes", "Bytes of record batches written", topic),
                 counter("raftlog.produce.records", "Records written", topic),
