@@ -15,7 +15,7 @@ final class Choices {
     /** From this choice on, the following bytes are the value. */
     private static final int LITERAL = 0xf0;
     /** This choice makes a list or a string long. Only one is long in each message, because sizes multiply. */
-    private static final int LONG = 0xef;
+    static final int LONG = 0xef;
     /** Below this choice, a string is one of those that fit the field, if there are any. */
     private static final int UNRELATED = 0xb0;
     /** From this choice on, an encoded message is corrupted. */
@@ -152,7 +152,9 @@ final class Choices {
         int nesting = next();
         int depth = nesting / OPERATORS.size() % MAX_NESTING;
         String operator = OPERATORS.get(nesting % OPERATORS.size());
-        return "(".repeat(depth) + pattern + (")" + operator).repeat(depth);
+        String nested = "(".repeat(depth) + pattern + (")" + operator).repeat(depth);
+        // Kafka's encoder refuses a longer string.
+        return nested.length() <= Short.MAX_VALUE ? nested : pattern;
     }
 
     /** Returns the bytes of a field, or a variation of them. */

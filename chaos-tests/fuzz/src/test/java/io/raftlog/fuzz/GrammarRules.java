@@ -19,6 +19,25 @@ class GrammarRules {
     private static final Path ROOT = Path.of("..", "..");
     private static final List<Grammar> RAFT_PORT = List.of(RaftGrammar.GRAMMAR, PeerGrammar.GRAMMAR);
 
+    /** An exception of a generator would end a search. */
+    @Test
+    void everyRecipeExpands() {
+        var random = new Random(1);
+        for (Grammar grammar :
+                List.of(KafkaGrammar.GRAMMAR, GrpcGrammar.GRAMMAR, PeerGrammar.GRAMMAR, RaftGrammar.GRAMMAR)) {
+            for (int i = 0; i < 1_000; i++) {
+                byte[] recipe = new byte[64];
+                for (int at = 0; at < recipe.length; at++) {
+                    recipe[at] = (byte)
+                            (at == 0 || random.nextBoolean()
+                                    ? random.nextInt()
+                                    : random.nextInt(4) == 0 ? Choices.LONG : 0);
+                }
+                assertThat(grammar.expand(recipe)).isNotNull();
+            }
+        }
+    }
+
     @Test
     void everyApiKeyHasASeed() throws IOException {
         Stream<String> served = find(
