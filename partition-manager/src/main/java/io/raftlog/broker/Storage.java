@@ -17,11 +17,13 @@ import io.raftlog.broker.storage.SeedReceiver;
 import io.raftlog.broker.storage.SeedSender;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.log.IndexBudget;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.raft.FailStop;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -44,6 +46,7 @@ record Storage(
         OpenReplicas replicas,
         ReplicaStateLimits state) {
     private static final int INDEX_INTERVAL_BYTES = 4 << 10;
+    private static final Duration INDEX_BUDGET_INTERVAL = Duration.ofSeconds(1);
     private static final int MAX_SEED_DOWNLOADS = 2;
 
     /** Opens and locks the data directory. Replicas are opened later, together with their Raft groups. */
@@ -61,6 +64,8 @@ record Storage(
                 Executors.newFixedThreadPool(MAX_SEED_DOWNLOADS, DaemonThreads.numbered("raftlog-seeds"));
         node.resources().add(downloads::shutdown);
         var files = new FileCache(OpenFileLimit.now().sealedSegments());
+        // The other half of the share is for the segments themselves.
+        var indexes = new IndexBudget(HeapShare.SEGMENTS.bytes() / 2);
         var state = new ReplicaStateLimits(
                 config.limits().producersPerPartition(),
                 config.maintenance().producerIdExpiration(),
@@ -68,7 +73,7 @@ record Storage(
         OpenReplicas replicas = new OpenReplicas(
                 directory,
                 new PartitionReplica.Settings(
-                        new LogSettings(config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, files),
+                        new LogSettings(config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, files, indexes),
                         state::producerLimit),
                 node.threads().commits(),
                 new PartitionReplica.Seeds(
@@ -76,6 +81,12 @@ record Storage(
                 node.meter());
         node.resources()
                 .add(new PeriodicTask("replica-state", () -> state.update(replicas, System.nanoTime())))
+                .wake();
+        node.resources()
+                .add(new PeriodicTask("index-budget", () -> {
+                    indexes.enforce();
+                    return INDEX_BUDGET_INTERVAL;
+                }))
                 .wake();
         node.measure(HeapShare.PRODUCERS, state::producerBytes);
         node.measure(HeapShare.SEGMENTS, () -> ReplicaStateLimits.segmentBytes(replicas));

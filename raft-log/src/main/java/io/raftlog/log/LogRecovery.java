@@ -34,6 +34,9 @@ final class LogRecovery {
     private final List<Path> rebuiltIndexes = new ArrayList<>();
     private final List<Path> removedFiles = new ArrayList<>();
     private final List<Segment> segments = new ArrayList<>();
+    /** The bytes of the node's open logs, and of the segments opened here so far. */
+    private long logBytes;
+
     private long endOffset;
     private @Nullable TailCut tailCut;
 
@@ -45,6 +48,7 @@ final class LogRecovery {
         this.checkpointStartOffset = known.startOffset();
         this.durableBelow = known.endOffset();
         this.firstSegment = new FirstSegment(disk, directory);
+        this.logBytes = settings.indexes().logBytes();
     }
 
     /** Opens the log's segments. If recovery fails, the segments that were already opened are closed. */
@@ -103,6 +107,13 @@ final class LogRecovery {
     static Segment newSegment(Disk disk, SegmentFiles files, LogSettings settings) throws IOException {
         SegmentIndexes indexes = new SegmentIndexes(files.baseOffset(), settings.indexIntervalBytes());
         return new Segment(files, settings.files().add(disk, files.log(), disk.create(files.log())), indexes, 0);
+    }
+
+    /** Downsamples the indexes at once, because those of a large log would not fit into the heap together. */
+    private void add(Segment segment) {
+        segments.add(segment);
+        logBytes += segment.sizeBytes();
+        segment.indexes().downsample(settings.indexes().intervalBytes(logBytes));
     }
 
     private CachedFile open(SegmentFiles files) throws IOException {
@@ -167,7 +178,7 @@ final class LogRecovery {
                     && indexMatchesTail(loaded.get(), file, files, size, nextBase)
                     && new Segment(files, file, loaded.get(), size).containsMaxTimestamp(size);
             SegmentIndexes indexes = valid ? loaded.get() : rebuild(file, files, size, nextBase);
-            segments.add(new Segment(files, file, indexes, size));
+            add(new Segment(files, file, indexes, size));
             file.unpin();
         } catch (IOException | RuntimeException e) {
             file.close();
@@ -248,7 +259,7 @@ final class LogRecovery {
             requireDurable(files, validBytes, "the file ends here");
             // After a process was killed, its last writes may still be only in the page cache.
             file.force();
-            segments.add(new Segment(files, file, indexes, validBytes));
+            add(new Segment(files, file, indexes, validBytes));
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;

@@ -3,18 +3,19 @@ package io.raftlog.log;
 import io.raftlog.log.disk.FileCache;
 
 /**
- * The segment size, index density and file cache of a partition log.
+ * The segment size, index density and shared limits of a partition log.
  *
  * <p>Thread-safe.
  *
  * @param segmentBytes an append that would make the active segment larger than this starts a new one
  * @param indexIntervalBytes bytes of log between two index entries
  * @param files holds the open files of sealed segments; shared by all logs of a node
+ * @param indexes bounds the heap of the indexes; also shared
  */
-public record LogSettings(int segmentBytes, int indexIntervalBytes, FileCache files) {
-    /** Creates settings for a log that keeps all its files open. */
+public record LogSettings(int segmentBytes, int indexIntervalBytes, FileCache files, IndexBudget indexes) {
+    /** Creates settings for a log that keeps all its files open, and all index entries. */
     public LogSettings(int segmentBytes, int indexIntervalBytes) {
-        this(segmentBytes, indexIntervalBytes, new FileCache(Integer.MAX_VALUE));
+        this(segmentBytes, indexIntervalBytes, new FileCache(Integer.MAX_VALUE), IndexBudget.unlimited());
     }
 
     public LogSettings {

@@ -109,6 +109,26 @@ final class OffsetIndex {
         count = kept;
     }
 
+    /** Returns a copy whose entries are at least this many bytes apart, except that the last entry is always kept. */
+    OffsetIndex downsampled(long intervalBytes) {
+        int[] entries = table;
+        int[] kept = new int[2 * count];
+        int length = 0;
+        for (int i = 0; i < kept.length; i += 2) {
+            int previous = length == 0 ? 0 : kept[length - 1];
+            if (entries[i + 1] - previous >= intervalBytes || i + 2 == kept.length) {
+                kept[length++] = entries[i];
+                kept[length++] = entries[i + 1];
+            }
+        }
+        return new OffsetIndex(baseOffset, Arrays.copyOf(kept, length));
+    }
+
+    /** Whether an entry has a last offset from {@code from} up to {@code to}, which is exclusive. */
+    boolean hasEntryIn(long from, long to) {
+        return floorPosition(to - 1) != floorPosition(from - 1);
+    }
+
     long heapBytes() {
         return (long) Integer.BYTES * table.length;
     }

@@ -68,7 +68,9 @@ public final class PartitionLog implements Closeable {
             throws IOException {
         LogRecovery recovery = new LogRecovery(disk, directory, settings, known);
         LogView view = recovery.recover();
-        return new PartitionLog(disk, directory, settings, view, recovery.report());
+        var log = new PartitionLog(disk, directory, settings, view, recovery.report());
+        settings.indexes().add(log);
+        return log;
     }
 
     public Path directory() {
@@ -106,7 +108,9 @@ public final class PartitionLog implements Closeable {
 
     /** The heap of all indexes, in bytes. */
     public long indexBytes() {
-        return view.segments().stream().mapToLong(Segment::indexBytes).sum();
+        return view.segments().stream()
+                .mapToLong(segment -> segment.indexes().heapBytes())
+                .sum();
     }
 
     /** Size of all batches. */
@@ -174,7 +178,7 @@ public final class PartitionLog implements Closeable {
 
     /** Sets the segment size from the next append on. */
     public void segmentBytes(int bytes) {
-        settings = new LogSettings(bytes, settings.indexIntervalBytes(), settings.files());
+        settings = new LogSettings(bytes, settings.indexIntervalBytes(), settings.files(), settings.indexes());
     }
 
     /** Returns the current segments in offset order. The last one is the active segment. */
@@ -408,6 +412,7 @@ public final class PartitionLog implements Closeable {
     }
 
     private void closeFiles() throws IOException {
+        settings.indexes().remove(this);
         try {
             if (!access.hasFailed()) {
                 view.active().seal(disk);

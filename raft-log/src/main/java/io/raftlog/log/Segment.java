@@ -63,9 +63,8 @@ public final class Segment {
         return indexes.abortedCount();
     }
 
-    /** The heap of the segment's indexes, in bytes. */
-    long indexBytes() {
-        return indexes.heapBytes();
+    SegmentIndexes indexes() {
+        return indexes;
     }
 
     /** Total size of the segment's batches. */

@@ -18,13 +18,17 @@ import java.util.function.Consumer;
  * the offset and time indexes are written, and is deleted only with its segment. So if those two indexes exist without
  * a transaction index, the segment has no abort marker.
  *
- * <p>Safe for a single writer and concurrent readers.
+ * <p>Safe for a single writer and concurrent readers. Any thread may call {@link #downsample}.
  */
 public final class SegmentIndexes {
     private final int intervalBytes;
-    private final OffsetIndex offsets;
-    private final TimeIndex times;
     private final TransactionIndex transactions;
+
+    /** Excludes {@link #downsample} while the writer changes entries. Unlike this, it is never held during I/O. */
+    private final Object entriesLock = new Object();
+
+    private volatile OffsetIndex offsets;
+    private volatile TimeIndex times;
     private int bytesSinceEntry;
     private volatile long maxTimestamp;
     private long maxTimestampOffset;
@@ -32,6 +36,8 @@ public final class SegmentIndexes {
     private boolean saved;
     /** Whether a transaction index file may exist. Guarded by this. */
     private boolean transactionsSaved;
+    /** Whether the files may have entries that were dropped here. Guarded by this. */
+    private boolean downsampled;
 
     /** Indexes of a segment without batches. */
     public SegmentIndexes(long baseOffset, int intervalBytes) {
@@ -114,8 +120,10 @@ public final class SegmentIndexes {
             transactions.add(aborted);
         }
         if (bytesSinceEntry > intervalBytes) {
-            offsets.add(batch.nextOffset() - 1, position);
-            times.addIfLater(maxTimestamp, maxTimestampOffset);
+            synchronized (entriesLock) {
+                offsets.add(batch.nextOffset() - 1, position);
+                times.addIfLater(maxTimestamp, maxTimestampOffset);
+            }
             bytesSinceEntry = 0;
         }
         bytesSinceEntry += batch.sizeBytes();
@@ -156,7 +164,23 @@ public final class SegmentIndexes {
     }
 
     long heapBytes() {
-        return offsets.heapBytes() + times.heapBytes() + transactions.heapBytes();
+        return sparseBytes() + transactions.heapBytes();
+    }
+
+    /** The heap of the offset index and the time index. */
+    long sparseBytes() {
+        return offsets.heapBytes() + times.heapBytes();
+    }
+
+    /** Drops offset and time entries until the others are this many bytes apart. The last entries are kept. */
+    synchronized void downsample(long minIntervalBytes) {
+        if (minIntervalBytes > intervalBytes) {
+            downsampled = true;
+            synchronized (entriesLock) {
+                offsets = offsets.downsampled(minIntervalBytes);
+                times = times.downsampled(offsets);
+            }
+        }
     }
 
     /** Position of the last batch with an index entry; 0 if there is none. */
@@ -188,8 +212,10 @@ public final class SegmentIndexes {
         synchronized (this) {
             saved = false;
         }
-        offsets.truncateTo(position);
-        times.truncateTo(offset);
+        synchronized (entriesLock) {
+            offsets.truncateTo(position);
+            times.truncateTo(offset);
+        }
         transactions.truncateTo(offset);
         maxTimestamp = times.lastTimestamp();
         maxTimestampOffset = times.lastOffset();
@@ -210,8 +236,7 @@ public final class SegmentIndexes {
         saved = true;
         saveTransactionsBelow(Long.MAX_VALUE, disk, files);
         times.addIfLater(maxTimestamp, maxTimestampOffset);
-        write(disk, files.offsetIndex(), offsets.toBytes());
-        write(disk, files.timeIndex(), times.toBytes());
+        write(disk, files, offsets.toBytes(), times.toBytes());
     }
 
     /**
@@ -221,9 +246,19 @@ public final class SegmentIndexes {
     synchronized void saveBelow(long offset, Disk disk, SegmentFiles files) throws IOException {
         if (!saved) {
             saveTransactionsBelow(offset, disk, files);
-            write(disk, files.offsetIndex(), offsets.toBytesBelow(offset));
-            write(disk, files.timeIndex(), times.toBytesBelow(offset));
+            write(disk, files, offsets.toBytesBelow(offset), times.toBytesBelow(offset));
         }
+    }
+
+    private void write(Disk disk, SegmentFiles files, ByteBuffer offsetEntries, ByteBuffer timeEntries)
+            throws IOException {
+        write(disk, files.offsetIndex(), offsetEntries);
+        if (downsampled) {
+            // A crash must not leave the old offset index with a time index that no longer covers its entries.
+            disk.syncDirectory(files.directory());
+            downsampled = false;
+        }
+        write(disk, files.timeIndex(), timeEntries);
     }
 
     private void saveTransactionsBelow(long offset, Disk disk, SegmentFiles files) throws IOException {

@@ -3,6 +3,7 @@ package io.raftlog.log;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * The sparse time index of a segment. An entry has the largest timestamp seen so far and the last offset of the batch
@@ -138,6 +139,21 @@ final class TimeIndex {
             bytes.putLong(timestamps[i]).putInt(relativeOffsets[i]);
         }
         return bytes.flip();
+    }
+
+    /**
+     * Returns a copy with the last entry, and with those that give the largest timestamp up to an entry of
+     * {@code offsets}. A truncation needs them, because it scans only from the last offset entry on.
+     */
+    TimeIndex downsampled(OffsetIndex offsets) {
+        int[] kept = IntStream.range(0, count)
+                .filter(i -> i + 1 == count
+                        || offsets.hasEntryIn(baseOffset + relativeOffsets[i], baseOffset + relativeOffsets[i + 1]))
+                .toArray();
+        return new TimeIndex(
+                baseOffset,
+                Arrays.stream(kept).mapToLong(i -> timestamps[i]).toArray(),
+                Arrays.stream(kept).map(i -> relativeOffsets[i]).toArray());
     }
 
     long heapBytes() {

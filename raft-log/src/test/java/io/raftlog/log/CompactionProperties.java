@@ -100,7 +100,7 @@ class CompactionProperties {
 
         Scenario(Random random, int segmentBytes, int keySlots) throws IOException {
             this.random = random;
-            this.settings = new LogSettings(segmentBytes, 100, new FileCache(1));
+            this.settings = new LogSettings(segmentBytes, 100, new FileCache(1), IndexBudget.unlimited());
             this.cleaner = new LogCleaner(keySlots * KeyOffsets.BYTES_PER_SLOT, bytes -> true);
             this.log = PartitionLog.open(DIRECTORY, settings, disk);
         }

@@ -20,7 +20,7 @@ import net.jqwik.api.constraints.IntRange;
 /** Tests that a power failure never loses flushed batches. */
 class CrashProperties {
     private static final Path DIRECTORY = Path.of("/partition");
-    private static final LogSettings SETTINGS = new LogSettings(700, 150, new FileCache(0));
+    private static final LogSettings SETTINGS = new LogSettings(700, 150, new FileCache(0), IndexBudget.unlimited());
 
     @Property(tries = 500)
     void flushedBatchesSurviveAPowerCutAtAnyMoment(

@@ -29,7 +29,7 @@ class OpenSegmentsTest {
     private static final int CACHED = 2;
     private static final int SEGMENTS = 20;
 
-    private final LogSettings settings = new LogSettings(200, 100, new FileCache(CACHED));
+    private final LogSettings settings = new LogSettings(200, 100, new FileCache(CACHED), IndexBudget.unlimited());
     private final ForwardingDisk disk = new ForwardingDisk() {
         @Override
         protected void beforeChange() {

@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -25,15 +27,40 @@ class PartitionLogModelProperties {
     void aLogReadsLikeAListOfBatches(
             @ForAll long seed,
             @ForAll @IntRange(min = 200, max = 3_000) int segmentBytes,
-            @ForAll @IntRange(min = 1, max = 600) int indexIntervalBytes)
+            @ForAll @IntRange(min = 1, max = 600) int indexIntervalBytes,
+            @ForAll @IntRange(min = 1, max = 2_000) int indexHeapBytes)
             throws IOException {
-        Scenario scenario = new Scenario(seed, new LogSettings(segmentBytes, indexIntervalBytes, new FileCache(1)));
+        Scenario scenario = new Scenario(
+                seed,
+                new LogSettings(segmentBytes, indexIntervalBytes, new FileCache(1), new IndexBudget(indexHeapBytes)));
 
         for (int step = 0; step < 40; step++) {
             scenario.step();
         }
 
         scenario.log.close();
+    }
+
+    @Example
+    void theIndexesOfAllLogsShareOneLimitAlsoWhileTheyAreOpened() throws IOException {
+        int limit = 2_000;
+        var settings = new LogSettings(100_000, 1, new FileCache(1), new IndexBudget(limit));
+        List<Scenario> scenarios = List.of(new Scenario(1, settings), new Scenario(2, settings));
+        LongSupplier used = () ->
+                scenarios.stream().mapToLong(each -> each.log.indexBytes()).sum();
+        for (int i = 0; i < 2_000; i++) {
+            scenarios.get(i % 2).append();
+        }
+        assertThat(used.getAsLong()).isGreaterThan(20L * limit);
+
+        settings.indexes().enforce();
+        assertThat(used.getAsLong()).isBetween(limit / 4L, (long) limit);
+
+        for (Scenario scenario : scenarios) {
+            scenario.log.close();
+            scenario.reopen();
+        }
+        assertThat(used.getAsLong()).isLessThan(2L * limit);
     }
 
     private static final class Scenario {
@@ -51,11 +78,12 @@ class PartitionLogModelProperties {
         }
 
         private void step() throws IOException {
-            switch (random.nextInt(12)) {
+            switch (random.nextInt(13)) {
                 case 0 -> truncate();
                 case 1 -> reopen();
                 case 2 -> deleteBelow();
                 case 3 -> log.flush();
+                case 4 -> settings.indexes().enforce();
                 default -> append();
             }
             assertThat(log.endOffset()).isEqualTo(end);
