@@ -14,6 +14,7 @@ import java.util.Arrays;
  */
 final class BoundedOutput extends OutputStream {
     private static final int MIN_CAPACITY = 512;
+    private static final int LARGE_BYTES = 8 << 20;
 
     /** Thrown when the size limit would be exceeded. The input may otherwise be valid. */
     static final class LimitExceededException extends CorruptBatchException {
@@ -54,7 +55,8 @@ final class BoundedOutput extends OutputStream {
             throw limitExceeded();
         }
         if (bytes > array.length - size) {
-            long doubled = Math.max(MIN_CAPACITY, 2L * array.length);
+            // A large array doubles only its content, because a sliding window needs room for only one block.
+            long doubled = Math.max(MIN_CAPACITY, 2L * (array.length < LARGE_BYTES ? array.length : size));
             array = Arrays.copyOf(array, (int) Math.min(maxBytes, Math.max(doubled, (long) size + bytes)));
         }
     }

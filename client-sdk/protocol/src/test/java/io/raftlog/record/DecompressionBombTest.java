@@ -100,6 +100,34 @@ class DecompressionBombTest {
     }
 
     @Test
+    void theLargestSnappyBlockIsAcceptedAndRead() throws IOException {
+        // The record's other fields take 13 bytes.
+        ByteBuffer records = RecordBatch.of(
+                        SampleBatch.of(CompressionCodec.GZIP, SampleRecord.ofSize(RecordBatch.MAX_BYTES - 13))
+                                .encode())
+                .uncompressedRecords(RecordBatch.MAX_UNCOMPRESSED_BYTES);
+        assertThat(records.remaining()).isEqualTo(RecordBatch.MAX_BYTES);
+        byte[] plain = new byte[records.remaining()];
+        records.get(plain);
+        byte[] block = Snappy.compress(plain);
+        RecordBatch batch = RecordBatch.of(Forgery.batch(CompressionCodec.SNAPPY, 1, block));
+
+        assertThat(Forgery.refusal(batch.bytes(), RecordBatch.MAX_BYTES)).isEmpty();
+        assertThat(batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES)).hasSize(1);
+    }
+
+    @Test
+    void aSlidingWindowGrowsOnlyToItsLargestBlock() {
+        BoundedOutput window = new BoundedOutput(RecordBatch.MAX_BYTES, BOMB);
+        window.advance(RecordBatch.MAX_BYTES);
+        window.discard(RecordBatch.MAX_BYTES - 1);
+
+        window.reserve(RecordBatch.MAX_BYTES);
+
+        assertThat(window.array().length).isEqualTo(RecordBatch.MAX_BYTES + 1);
+    }
+
+    @Test
     void aSnappyBlockMayBeNoLargerThanAnUncompressedBatch() throws IOException {
         byte[] block = Snappy.compress(new byte[RecordBatch.MAX_BYTES + 1]);
         RecordBatch batch = RecordBatch.of(Forgery.batch(CompressionCodec.SNAPPY, 1, block));
