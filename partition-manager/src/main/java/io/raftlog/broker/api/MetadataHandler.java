@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * Describes nodes and topics from this node's copy of the metadata. It is the listeners' only view of the metadata, and
@@ -86,6 +87,11 @@ public final class MetadataHandler {
     }
 
     public CompletableFuture<GetMetadataResponse> describe(GetMetadataRequest request) {
+        return describe(request, Runnable::run);
+    }
+
+    /** @param executor builds the response, whose size depends on the cluster */
+    public CompletableFuture<GetMetadataResponse> describe(GetMetadataRequest request, Executor executor) {
         List<String> names = request.getTopicsList();
         if (names.size() > MAX_TOPIC_NAMES) {
             throw new RequestException(
@@ -94,7 +100,7 @@ public final class MetadataHandler {
                     "request all topics instead, by naming none");
         }
         return (request.getUpToDate() ? freshImage() : imageWith(names))
-                .thenApply(image -> describeCluster(image, names));
+                .thenApplyAsync(image -> describeCluster(image, names), executor);
     }
 
     private GetMetadataResponse describeCluster(MetadataImage image, List<String> names) {

@@ -26,7 +26,7 @@ final class ClusterService {
         endpoints.unary(
                 ClusterGrpc.getGetMetadataMethod(),
                 ClusterService::permissions,
-                (caller, request) -> handlers.metadata().describe(request));
+                (caller, request) -> handlers.metadata().describe(request, endpoints.executorOf(caller)));
         endpoints.unary(
                 ClusterGrpc.getGetNodeStatusMethod(),
                 /* requiresReadyNode= */ false,

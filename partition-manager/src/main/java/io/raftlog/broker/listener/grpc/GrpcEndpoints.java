@@ -22,6 +22,7 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.Error;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -30,6 +31,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -53,6 +55,9 @@ import org.slf4j.LoggerFactory;
 final class GrpcEndpoints {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcEndpoints.class);
     private static final String ERROR_FIELD = "error";
+    private static final Set<String> DATA_METHODS = Set.of(
+            BrokerGrpc.getProduceMethod().getFullMethodName(),
+            BrokerGrpc.getFetchMethod().getFullMethodName());
 
     /**
      * For each message type, the fields to search for an error: its own error field, then the repeated fields whose
@@ -90,16 +95,34 @@ final class GrpcEndpoints {
     }
 
     private final Api api;
-    private final KeyedExecutor bulk;
+    private final KeyedExecutor turns;
     private final Map<String, ServerServiceDefinition.Builder> services = new LinkedHashMap<>();
 
     GrpcEndpoints(Api api, Executor executor) {
         this.api = api;
-        this.bulk = new KeyedExecutor(executor);
+        this.turns = new KeyedExecutor(executor);
     }
 
     Api api() {
         return api;
+    }
+
+    /**
+     * Returns the executor of a call. Produce streams and fetches use all threads. Other calls of one address run one
+     * at a time, because a small request can have a large response, and a flood of those would fill the threads' queue.
+     */
+    Executor executorOf(ServerCall<?, ?> call) {
+        return DATA_METHODS.contains(call.getMethodDescriptor().getFullMethodName())
+                ? turns.executor()
+                : executorOf(caller(call));
+    }
+
+    /** Returns the executor on which a caller takes turns with other addresses. */
+    Executor executorOf(Caller caller) {
+        return task -> turns.supply(caller.address(), () -> {
+            task.run();
+            return true;
+        });
     }
 
     /** Binds a unary method that needs a ready node. A failure is sent in the response's field {@code error}. */
@@ -180,7 +203,7 @@ final class GrpcEndpoints {
         Context call = Context.current();
         // The queue reaches the request only through this reference, which the end of the call clears.
         var waiting = new AtomicReference<@Nullable Supplier<CompletableFuture<R>>>(handler);
-        CompletableFuture<R> response = bulk.submit(key, () -> {
+        CompletableFuture<R> response = turns.submit(key, () -> {
             Context previous = call.attach();
             try {
                 return whileCounted(Objects.requireNonNullElse(waiting.getAndSet(null), callEnded()::toFuture));

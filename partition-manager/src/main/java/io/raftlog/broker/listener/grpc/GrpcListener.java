@@ -2,7 +2,10 @@ package io.raftlog.broker.listener.grpc;
 
 import io.grpc.Codec;
 import io.grpc.DecompressorRegistry;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
@@ -85,6 +88,12 @@ public final class GrpcListener implements AutoCloseable {
                 new DefaultThreadFactory("raftlog-network", true), NioIoHandler.newFactory());
         try {
             Server server = limits.install(builder(listen, executor, network))
+                    .callExecutor(new ServerCallExecutorSupplier() {
+                        @Override
+                        public <Q, R> Executor getExecutor(ServerCall<Q, R> call, Metadata headers) {
+                            return endpoints.executorOf(call);
+                        }
+                    })
                     .maxConnectionIdle(maxIdle.toMillis(), TimeUnit.MILLISECONDS)
                     .intercept(new ClusterIdInterceptor(clusterId))
                     .addServices(all)

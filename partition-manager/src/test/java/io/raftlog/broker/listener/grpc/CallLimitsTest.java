@@ -279,10 +279,13 @@ class CallLimitsTest {
         serve(LONG_TIMEOUT);
         try (RawHttp2 caller = connect(0)) {
             caller.begin(1, ECHO);
-            caller.send(RawHttp2.DATA, 0, 1, RawHttp2.message(number(7)));
-            await().atMost(DEADLINE).until(() -> budgets.responses().usedBytes() > 0);
+            // The flush of the headers can reset the count of the first response, so more requests follow.
+            await().atMost(DEADLINE).until(() -> {
+                caller.send(RawHttp2.DATA, 0, 1, RawHttp2.message(number(7)));
+                return budgets.responses().usedBytes() > 0;
+            });
 
-            caller.send(RawHttp2.WINDOW_UPDATE, 0, 1, number(100));
+            caller.send(RawHttp2.WINDOW_UPDATE, 0, 1, number(RESPONSE_BYTES));
 
             await().atMost(DEADLINE).until(() -> budgets.responses().usedBytes() == 0);
         }

@@ -12,6 +12,7 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.MemoryNode;
+import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.budget.MemoryPool;
@@ -41,6 +42,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -189,6 +191,39 @@ class GrpcListenerTest {
                 .isEqualTo(ErrorCode.TIMED_OUT.label());
         commit.complete(null);
         assertThat(running.get().hasError()).isFalse();
+    }
+
+    @Test
+    void aFloodOfSlowCallsLeavesThreadsForFetches() throws Exception {
+        var started = new CompletableFuture<Void>();
+        var released = new CompletableFuture<Void>();
+        Authorizer slowToDescribe = (caller, permission) -> {
+            if (permission.operation() == Permission.Operation.DESCRIBE) {
+                started.complete(null);
+                released.join();
+            }
+            return Optional.empty();
+        };
+        server.close();
+        server = new MemoryGrpcServer(1 << 20, slowToDescribe, NodeMeter.NONE, 2);
+        var flood = IntStream.range(0, 20)
+                .mapToObj(call ->
+                        ClusterGrpc.newFutureStub(server.channel).getMetadata(GetMetadataRequest.getDefaultInstance()))
+                .toList();
+        started.join();
+
+        try {
+            assertThat(server.broker()
+                            .fetch(fetch(server.id, 0, 0))
+                            .getPartitions(0)
+                            .hasError())
+                    .isFalse();
+        } finally {
+            released.complete(null);
+        }
+        for (var call : flood) {
+            assertThat(call.get().hasError()).isFalse();
+        }
     }
 
     /** The server has one connection and one handler thread, so it answers this call after the frames before it. */

@@ -29,7 +29,7 @@ final class MemoryGrpcServer implements AutoCloseable {
     private final RegisteredTopic orders = node.topic("orders", 1);
     final MemoryPartition partition = node.host(orders.partitionId(0));
     final PartitionId id = Protos.partitionId(partition.id());
-    private final ExecutorService executor = Executors.newSingleThreadExecutor();
+    private final ExecutorService executor;
     /** The coordinator of a node that does not lead the metadata group. */
     private final HostedGroups groups = HostedGroups.create(
             MemoryNode.GROUP_SETTINGS, new LatestMetadata(), InstantSource.system(), node, Runnable::run);
@@ -43,6 +43,11 @@ final class MemoryGrpcServer implements AutoCloseable {
     }
 
     MemoryGrpcServer(int maxBytesPerStream, Authorizer authorizer, NodeMeter meter) throws IOException {
+        this(maxBytesPerStream, authorizer, meter, 1);
+    }
+
+    MemoryGrpcServer(int maxBytesPerStream, Authorizer authorizer, NodeMeter meter, int threads) throws IOException {
+        executor = Executors.newFixedThreadPool(threads);
         var services =
                 new ClientServices(new Api(authorizer, node.gate, meter), node.handlers(groups), maxBytesPerStream);
         listener = GrpcListener.start(
