@@ -49,6 +49,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -68,7 +69,7 @@ public final class GroupHandler {
     private static final int MAX_WAIT_MS = 30_000;
 
     /** One request for lags may cover as many partitions as the cluster may have offsets, but at least this many. */
-    private static final int MIN_LAG_ROWS = 100_000;
+    private static final int MIN_LAG_ROWS = 25_000;
 
     private final int nodeId;
     private final GroupCoordinator coordinator;
@@ -200,6 +201,14 @@ public final class GroupHandler {
     }
 
     public CompletableFuture<GetGroupLagResponse> lag(GetGroupLagRequest request) {
+        return mapLags(request, CompletableFuture::completedFuture)
+                .thenApply(all ->
+                        GetGroupLagResponse.newBuilder().addAllGroups(all).build());
+    }
+
+    /** Like {@link #lag}, but keeps only what {@code mapper} makes of each group's lag. */
+    public <T> CompletableFuture<List<T>> mapLags(
+            GetGroupLagRequest request, Function<GroupLag, CompletableFuture<T>> mapper) {
         CompletableFuture<List<String>> groupIds = request.getGroupIdsCount() > 0
                 ? CompletableFuture.completedFuture(request.getGroupIdsList())
                 : list().thenApply(all -> all.getGroupsList().stream()
@@ -207,9 +216,8 @@ public final class GroupHandler {
                         .toList());
         var rows = new GroupLagHandler.RowLimit(
                 Math.max(MIN_LAG_ROWS, settings.limits().offsets()));
-        return groupIds.thenCompose(ids -> Futures.inBatches(ids, MAX_GROUPS_IN_FLIGHT, id -> lagOrError(id, rows)))
-                .thenApply(all ->
-                        GetGroupLagResponse.newBuilder().addAllGroups(all).build());
+        return groupIds.thenCompose(ids -> Futures.inBatches(
+                ids, MAX_GROUPS_IN_FLIGHT, id -> lagOrError(id, rows).thenCompose(mapper)));
     }
 
     private CompletableFuture<GroupLag> lagOrError(String groupId, GroupLagHandler.RowLimit rows) {

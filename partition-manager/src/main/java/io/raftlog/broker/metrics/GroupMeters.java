@@ -3,9 +3,9 @@ package io.raftlog.broker.metrics;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import io.raftlog.broker.metrics.GroupReport.Epoch;
+import io.raftlog.broker.metrics.GroupReport.TopicLag;
 import io.raftlog.protocol.Names;
-import io.raftlog.protocol.v1.PartitionLag;
-import io.raftlog.protocol.v1.Rebalance;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  * <p>Confined to one scrape at a time.
  */
 final class GroupMeters {
-    /** The maximum number of (group, topic) pairs that are reported. Those with the largest lag are chosen. */
+    /** Only this many of the largest lags are reported, and the rebalances of as many groups that rebalanced last. */
     private static final int MAX_SERIES = 1_000;
 
     private static final int LABEL_PREFIX_LENGTH = 200;
@@ -34,9 +34,6 @@ final class GroupMeters {
     private final MeterRegistry registry;
     private final Map<String, Rebalances> counted = new HashMap<>();
     private boolean initialized;
-
-    /** The lag of a group in one topic. A value is -1 if the lag of one of the partitions is unknown. */
-    private record TopicLag(Tags tags, long records, long behindMs) {}
 
     /** The rebalance counters of a group, and the last group epoch that they have counted. */
     private static final class Rebalances {
@@ -51,11 +48,7 @@ final class GroupMeters {
 
     void update(List<GroupReport> groups) {
         List<TopicLag> lags = groups.stream()
-                .flatMap(group -> group.lag().getPartitionsList().stream()
-                        .collect(Collectors.groupingBy(PartitionLag::getTopic))
-                        .entrySet()
-                        .stream()
-                        .map(topic -> sum(group.lag().getGroupId(), topic.getKey(), topic.getValue())))
+                .flatMap(group -> group.lags().stream())
                 .sorted(Comparator.comparingLong(TopicLag::records).reversed())
                 .limit(MAX_SERIES)
                 .toList();
@@ -64,28 +57,18 @@ final class GroupMeters {
                 "Consumer group lag in records; only the 1,000 largest lags are reported",
                 lags.stream()
                         .filter(lag -> lag.records() >= 0)
-                        .collect(Collectors.toMap(TopicLag::tags, TopicLag::records)));
+                        .collect(Collectors.toMap(GroupMeters::tags, TopicLag::records)));
         gauges.set(
                 "raftlog.group.lag.seconds",
                 "Consumer group lag in seconds: the time between the oldest unprocessed record and the newest record",
                 lags.stream()
                         .filter(lag -> lag.behindMs() >= 0)
-                        .collect(Collectors.toMap(TopicLag::tags, lag -> lag.behindMs() / 1e3)));
+                        .collect(Collectors.toMap(GroupMeters::tags, lag -> lag.behindMs() / 1e3)));
         countRebalances(groups);
     }
 
-    private static TopicLag sum(String group, String topic, List<PartitionLag> partitions) {
-        boolean known = partitions.stream().allMatch(lag -> lag.getRecords() >= 0);
-        boolean timed = partitions.stream().allMatch(lag -> lag.getBehindMs() >= 0);
-        return new TopicLag(
-                Tags.of("group", label(group), "topic", topic),
-                known ? partitions.stream().mapToLong(PartitionLag::getRecords).sum() : -1,
-                timed
-                        ? partitions.stream()
-                                .mapToLong(PartitionLag::getBehindMs)
-                                .max()
-                                .orElse(0)
-                        : -1);
+    private static Tags tags(TopicLag lag) {
+        return Tags.of("group", label(lag.groupId()), "topic", lag.topic());
     }
 
     /** A long id is shortened to a prefix and a hash, because each series would repeat up to 32 KiB. */
@@ -99,20 +82,24 @@ final class GroupMeters {
     /** Counts the rebalances since the last scrape. The first scrape only sets the baseline. */
     private void countRebalances(List<GroupReport> groups) {
         Set<String> present = new HashSet<>();
-        for (GroupReport group : groups) {
-            String id = group.lag().getGroupId();
+        List<GroupReport> latest = groups.stream()
+                .filter(group -> !group.rebalances().isEmpty())
+                .sorted(Comparator.comparingLong(
+                                (GroupReport group) -> group.rebalances().get(0).atMs())
+                        .reversed())
+                .limit(MAX_SERIES)
+                .toList();
+        for (GroupReport group : latest) {
+            String id = group.groupId();
             present.add(id);
             Rebalances known = counted.computeIfAbsent(id, key -> new Rebalances());
-            for (Rebalance rebalance : group.rebalances()) {
-                Counter counter = known.counters.computeIfAbsent(rebalance.getCause(), cause -> counter(id, cause));
-                if (initialized && rebalance.getGroupEpoch() > known.lastEpoch) {
+            for (Epoch epoch : group.rebalances()) {
+                Counter counter = known.counters.computeIfAbsent(epoch.cause(), cause -> counter(id, cause));
+                if (initialized && epoch.number() > known.lastEpoch) {
                     counter.increment();
                 }
             }
-            group.rebalances().stream()
-                    .mapToInt(Rebalance::getGroupEpoch)
-                    .max()
-                    .ifPresent(epoch -> known.lastEpoch = epoch);
+            known.lastEpoch = group.rebalances().get(0).number();
         }
         counted.entrySet().removeIf(group -> {
             boolean gone = !present.contains(group.getKey());

@@ -1,37 +1,77 @@
 package io.raftlog.broker.metrics;
 
 import io.raftlog.broker.api.GroupHandler;
-import io.raftlog.common.Futures;
 import io.raftlog.protocol.v1.GetGroupHistoryRequest;
 import io.raftlog.protocol.v1.GetGroupHistoryResponse;
 import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GroupLag;
+import io.raftlog.protocol.v1.PartitionLag;
 import io.raftlog.protocol.v1.Rebalance;
+import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /**
- * The lag and rebalance history of a consumer group, as reported by its coordinator.
+ * What the metrics need of a consumer group. It has nothing for each partition, because the reports of all groups are
+ * kept until the next scrape.
  *
  * <p>Immutable.
  *
  * @param rebalances the most recent rebalances, newest first
  */
-record GroupReport(GroupLag lag, List<Rebalance> rebalances) {
+record GroupReport(String groupId, List<TopicLag> lags, List<Epoch> rebalances) {
+    /** The lag of a group in one topic. A value is -1 if it is unknown for one of the partitions. */
+    record TopicLag(String groupId, String topic, long records, long behindMs) {}
+
+    /** A group epoch, with the cause and the time of the rebalance that began it. */
+    record Epoch(int number, RebalanceCause cause, long atMs) {}
+
     /**
      * Returns reports for all groups, skipping those whose lag query fails. Fails unless this node is the coordinator.
      */
     static CompletableFuture<List<GroupReport>> all(GroupHandler groups) {
-        return groups.lag(GetGroupLagRequest.getDefaultInstance())
-                .thenCompose(response -> Futures.inBatches(
-                        response.getGroupsList().stream()
-                                .filter(lag -> !lag.hasError())
-                                .toList(),
-                        GroupHandler.MAX_GROUPS_IN_FLIGHT,
-                        lag -> groups.history(GetGroupHistoryRequest.newBuilder()
-                                        .setGroupId(lag.getGroupId())
-                                        .build())
-                                .exceptionally(failure -> GetGroupHistoryResponse.getDefaultInstance())
-                                .thenApply(history -> new GroupReport(lag, history.getRebalancesList()))));
+        return groups.mapLags(GetGroupLagRequest.getDefaultInstance(), lag -> query(groups, lag))
+                .thenApply(reports -> reports.stream().flatMap(Optional::stream).toList());
+    }
+
+    private static CompletableFuture<Optional<GroupReport>> query(GroupHandler groups, GroupLag lag) {
+        if (lag.hasError()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return groups.history(GetGroupHistoryRequest.newBuilder()
+                        .setGroupId(lag.getGroupId())
+                        .build())
+                .exceptionally(failure -> GetGroupHistoryResponse.getDefaultInstance())
+                .thenApply(history -> Optional.of(of(lag, history.getRebalancesList())));
+    }
+
+    static GroupReport of(GroupLag lag, List<Rebalance> rebalances) {
+        return new GroupReport(
+                lag.getGroupId(),
+                lag.getPartitionsList().stream()
+                        .collect(Collectors.groupingBy(PartitionLag::getTopic))
+                        .entrySet()
+                        .stream()
+                        .map(topic -> sum(lag.getGroupId(), topic.getKey(), topic.getValue()))
+                        .toList(),
+                rebalances.stream()
+                        .map(rebalance ->
+                                new Epoch(rebalance.getGroupEpoch(), rebalance.getCause(), rebalance.getAtMs()))
+                        .toList());
+    }
+
+    private static TopicLag sum(String groupId, String topic, List<PartitionLag> partitions) {
+        LongSummaryStatistics records =
+                partitions.stream().mapToLong(PartitionLag::getRecords).summaryStatistics();
+        LongSummaryStatistics behindMs =
+                partitions.stream().mapToLong(PartitionLag::getBehindMs).summaryStatistics();
+        return new TopicLag(
+                groupId,
+                topic,
+                records.getMin() >= 0 ? records.getSum() : -1,
+                behindMs.getMin() >= 0 ? behindMs.getMax() : -1);
     }
 }

@@ -8,6 +8,7 @@ import io.raftlog.protocol.v1.GroupLag;
 import io.raftlog.protocol.v1.PartitionLag;
 import io.raftlog.protocol.v1.Rebalance;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class GroupMetersTest {
@@ -17,7 +18,7 @@ class GroupMetersTest {
         String longest = "g".repeat(Names.MAX_LENGTH);
 
         new GroupMeters(new Gauges(registry), registry)
-                .update(List.of(report(longest), report(longest + "a"), report(longest + "b")));
+                .update(List.of(report(longest, 0), report(longest + "a", 0), report(longest + "b", 0)));
 
         assertThat(registry.getMeters().stream()
                         .map(meter -> meter.getId().getTag("group"))
@@ -27,12 +28,27 @@ class GroupMetersTest {
                 .allSatisfy(label -> assertThat(label).hasSizeLessThanOrEqualTo(Names.MAX_LENGTH));
     }
 
-    private static GroupReport report(String groupId) {
-        return new GroupReport(
+    @Test
+    void onlyTheGroupsThatRebalancedLastHaveCounters() {
+        var registry = new SimpleMeterRegistry();
+
+        new GroupMeters(new Gauges(registry), registry)
+                .update(IntStream.rangeClosed(0, 1_000)
+                        .mapToObj(i -> report("g" + i, i))
+                        .toList());
+
+        assertThat(registry.find("raftlog.group.rebalances").counters())
+                .extracting(counter -> counter.getId().getTag("group"))
+                .hasSize(1_000)
+                .doesNotContain("g0");
+    }
+
+    private static GroupReport report(String groupId, long rebalancedAtMs) {
+        return GroupReport.of(
                 GroupLag.newBuilder()
                         .setGroupId(groupId)
                         .addPartitions(PartitionLag.newBuilder().setTopic("t"))
                         .build(),
-                List.of(Rebalance.getDefaultInstance()));
+                List.of(Rebalance.newBuilder().setAtMs(rebalancedAtMs).build()));
     }
 }
