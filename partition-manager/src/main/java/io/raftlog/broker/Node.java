@@ -179,7 +179,7 @@ public final class Node implements AutoCloseable {
 
     private static void measureHeap(NodeContext node, Consensus consensus, HostedGroups coordinator) {
         GroupLimits groups = node.config().timing().groups().limits();
-        node.measure(HeapShare.GROUPS, groups.maxGroupBytes(), coordinator::groupBytes);
+        node.measure(HeapShare.GROUPS, groups.hardLimitBytes(), coordinator::groupBytes);
         node.measure(HeapShare.OFFSETS, groups.maxOffsetBytes(), coordinator::offsetBytes);
         node.measure(
                 HeapShare.TRANSACTIONS,

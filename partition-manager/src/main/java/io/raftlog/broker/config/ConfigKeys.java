@@ -373,8 +373,8 @@ public final class ConfigKeys {
                     0L,
                     between(0, 64L * 1024 * MIB),
                     LOW,
-                    "Heap for consumer groups: members, subscriptions, assignments, and long ids and offset metadata."
-                            + " 0: by the heap; about 9 MiB of 384 MiB. At the limit, new groups and members are refused, and"
+                    "Heap for consumer groups, with their members, subscriptions, assignments, and long ids and offset metadata."
+                            + " 0: by the heap; about 17 MiB of 384 MiB. At the limit, new groups and members are refused, and"
                             + " groups that are unused for longer than offsets.retention.minutes are evicted. Existing"
                             + " ones may grow by another quarter.")
             .define(

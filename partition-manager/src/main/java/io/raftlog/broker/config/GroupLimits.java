@@ -9,10 +9,10 @@ package io.raftlog.broker.config;
  * @param groups the maximum number of groups in the cluster, including those that only have offsets
  * @param members the maximum number of members in one group
  * @param offsets the maximum number of committed offsets of all groups together
- * @param bytes the estimated heap of all groups, above which no group or member is added
+ * @param bytes the estimated heap of all groups and their members, above which no group or member is added
  */
 public record GroupLimits(int groups, int members, int offsets, long bytes) {
-    /** The heap of a group that only has offsets, in bytes. {@link #bytes} does not include it. */
+    /** The heap of a group that only has offsets, in bytes. */
     public static final int GROUP_BYTES = 1 << 10;
 
     /** The heap of an offset with ordinary names, in bytes. {@link #bytes} includes only what exceeds it. */
@@ -26,11 +26,6 @@ public record GroupLimits(int groups, int members, int offsets, long bytes) {
     /** The limit that existing groups may grow to, so that they can still rebalance. */
     public long hardLimitBytes() {
         return bytes + bytes / 4;
-    }
-
-    /** The heap that groups can take, without their offsets. */
-    public long maxGroupBytes() {
-        return hardLimitBytes() + (long) GROUP_BYTES * groups;
     }
 
     public long maxOffsetBytes() {

@@ -241,18 +241,20 @@ public record NodeConfig(
         private GroupSettings groups() throws NodeStartException {
             Duration sessionTimeout = millis(ConfigKeys.GROUP_SESSION_TIMEOUT_MS);
             Set<String> kafkaKeys = GroupConfigKeys.DEFINITIONS.names();
-            // Members get half of the share, including their growth beyond the limit.
-            long half = HeapShare.GROUPS.bytes() / 2;
+            // Groups without members may take half of the share. A fifth is left for growth beyond group.max.bytes.
+            long share = HeapShare.GROUPS.bytes();
             var groups = new GroupSettings(
                     sessionTimeout.dividedBy(10),
                     sessionTimeout,
                     new GroupLimits(
-                            numberOr(ConfigKeys.GROUP_MAX_GROUPS, Math.min(1_000_000, half / GroupLimits.GROUP_BYTES)),
+                            numberOr(
+                                    ConfigKeys.GROUP_MAX_GROUPS,
+                                    Math.min(1_000_000, share / 2 / GroupLimits.GROUP_BYTES)),
                             number(ConfigKeys.GROUP_MAX_MEMBERS),
                             numberOr(
                                     ConfigKeys.GROUP_MAX_OFFSETS,
                                     Math.min(2_000_000, HeapShare.OFFSETS.bytes() / GroupLimits.OFFSET_BYTES)),
-                            bytesOr(ConfigKeys.GROUP_MAX_BYTES, half * 4 / 5)),
+                            bytesOr(ConfigKeys.GROUP_MAX_BYTES, share * 4 / 5)),
                     Duration.ofMinutes(number(ConfigKeys.OFFSETS_RETENTION_MINUTES)),
                     kafkaKeys.stream().collect(Collectors.toMap(key -> key, this::number)));
             // Check only if a key was set: the defaults are consistent, and the check loads Kafka's coordinator, which

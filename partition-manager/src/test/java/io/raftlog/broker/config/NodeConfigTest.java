@@ -41,7 +41,7 @@ class NodeConfigTest {
                 "1@127.0.0.1:9501"));
         GroupLimits groups = config.timing().groups().limits();
 
-        assertThat(groups.maxGroupBytes()).isLessThanOrEqualTo(HeapShare.GROUPS.bytes());
+        assertThat(groups.hardLimitBytes()).isLessThanOrEqualTo(HeapShare.GROUPS.bytes());
         assertThat(groups.maxOffsetBytes()).isLessThanOrEqualTo(HeapShare.OFFSETS.bytes());
         assertThat(config.transactions().maxBytes()).isLessThanOrEqualTo(HeapShare.TRANSACTIONS.bytes());
         assertThat((long) config.kafka().orElseThrow().maxRequestBytes()).isEqualTo(HeapShare.LARGEST_REQUEST.bytes());

@@ -242,14 +242,16 @@ final class GroupCapacity {
     }
 
     private long usedBytes() {
-        return index.costs().bytes() + timer.bytes() + countedBytes + uncountedBytes;
+        return (long) GroupLimits.GROUP_BYTES * libraryGroups.count()
+                + index.costs().bytes()
+                + timer.bytes()
+                + countedBytes
+                + uncountedBytes;
     }
 
     HostedGroups.Usage usage() {
         countClassicMembers();
-        return new HostedGroups.Usage(
-                usedBytes() + (long) GroupLimits.GROUP_BYTES * libraryGroups.count(),
-                (long) GroupLimits.OFFSET_BYTES * index.offsetCount());
+        return new HostedGroups.Usage(usedBytes(), (long) GroupLimits.OFFSET_BYTES * index.offsetCount());
     }
 
     /** Eviction starts at 90% of the limit, so that idle groups go before anything is refused. */

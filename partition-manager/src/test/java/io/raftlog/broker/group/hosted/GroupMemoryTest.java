@@ -78,6 +78,8 @@ class GroupMemoryTest extends KafkaGroupRequests {
         int accepted = 0;
         while (accepted < 1_000 && grows(Growth.GROUP_ID, accepted)) {
             accepted++;
+            // A new group is counted with an upper bound until the next count, a second later.
+            groups.advance(1_000);
         }
 
         failOver();
