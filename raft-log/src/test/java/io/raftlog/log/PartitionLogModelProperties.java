@@ -63,6 +63,22 @@ class PartitionLogModelProperties {
         assertThat(used.getAsLong()).isLessThan(2L * limit);
     }
 
+    @Example
+    void aTruncationAfterDownsamplingKeepsTheLargestTimestamp() throws IOException {
+        var settings = new LogSettings(100_000, 1, new FileCache(1), new IndexBudget(1_000));
+        try (PartitionLog log = PartitionLog.open(DIRECTORY, settings, new SimulatedDisk())) {
+            for (int offset = 0; offset < 202; offset++) {
+                long timestamp = offset < 100 || offset >= 200 ? offset : 0;
+                Batches.append(log, List.of(Batches.batch(offset, 1, timestamp)));
+            }
+            settings.indexes().enforce();
+
+            log.truncateTo(200);
+
+            assertThat(log.largestTimestamp()).isEqualTo(99);
+        }
+    }
+
     private static final class Scenario {
         private final SplittableRandom random;
         private final LogSettings settings;
