@@ -320,6 +320,21 @@
   raftlog: returns `STREAMS_INVALID_TOPOLOGY` for a topology with repeated entries or invalid indexes; `INVALID_REQUEST` for repeated tags or tasks, and for a member id that would be too long; `UNKNOWN_MEMBER_ID` for an `OffsetFetch` with an epoch and no member id; `COORDINATOR_LOAD_IN_PROGRESS` for the upgrade of a classic group that has no protocol yet, and `GROUP_ID_NOT_FOUND` if its assignments overlap or name partitions that do not exist. A streams member with an endpoint gets the usual status while topics are missing
   reason: the error names the cause
 
+- subject: rebalance timeout of a static member of a classic group
+  kafka: takes any value
+  raftlog: raises it to at least one second
+  reason: the timer repeats until the member's session expires, and would keep the coordinator busy
+
+- subject: whitespace within the value of a topic's setting
+  kafka: has no limit
+  raftlog: returns `INVALID_CONFIG` for more than 64 spaces in a row
+  reason: Kafka's parser takes quadratic time in them, and every node runs it
+
+- subject: aborted transactions of a partition
+  kafka: has no limit
+  raftlog: refuses to add a partition to a transaction if its aborted transactions or its producers are at [their limit](design/write-path.md#producer-state)
+  reason: both are in the heap, and a marker cannot be refused
+
 - subject: memory of groups
   kafka: has no limit
   raftlog: returns `POLICY_VIOLATION` for new groups and members above `group.max.bytes`, which follows the heap, and for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks
