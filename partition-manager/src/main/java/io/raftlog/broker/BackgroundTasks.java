@@ -76,6 +76,7 @@ final class BackgroundTasks implements AutoCloseable {
                 storage.replicas(),
                 storage.directory().newReplicas(),
                 consensus.reports()::report);
+        node.notices().add(reconciler::notices);
         this.reconcileTask = new PeriodicTask("reconciler", () -> reconcile(reconciler));
         LeaderBalancer balancer = new LeaderBalancer(
                 nodeId,

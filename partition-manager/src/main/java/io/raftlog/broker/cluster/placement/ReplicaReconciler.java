@@ -1,6 +1,7 @@
 package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.broker.cluster.leadership.RaftGroups;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.LocalReplicas;
 import io.raftlog.broker.storage.NewReplicas;
 import io.raftlog.metadata.Commands;
@@ -10,6 +11,8 @@ import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import io.raftlog.raft.GroupQuarantinedException;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaHistory;
@@ -21,10 +24,10 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -38,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * only if the metadata says so: its topic has a tombstone, or the replica was moved away. A group that the metadata
  * does not mention is kept. {@link ReplicaBacklog} decides the order.
  *
- * <p>Confined to one thread.
+ * <p>Confined to one thread, except {@link #notices}.
  */
 public final class ReplicaReconciler {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaReconciler.class);
@@ -52,6 +55,9 @@ public final class ReplicaReconciler {
     private final Consumer<Command> reports;
     /** The last failure of each replica, so that a recurring failure is logged only once. */
     private final Map<PartitionId, String> failing = new HashMap<>();
+
+    /** The failures that have recurred in a retry. */
+    private final Map<PartitionId, String> recurring = new ConcurrentHashMap<>();
 
     private final Set<PartitionId> unknownGroups = new HashSet<>();
     /** The replicas to delete, in the order in which they were found, so that none waits forever. */
@@ -127,11 +133,25 @@ public final class ReplicaReconciler {
         reportBegun(blank);
         reportDeleted(assigned, image);
         failing.keySet().removeIf(id -> !assigned.contains(id) && !obsolete.contains(id));
+        recurring.keySet().retainAll(failing.keySet());
         if (initialBacklog == null) {
             initialBacklog = new HashSet<>(remaining.partitions());
         }
         initialBacklog.retainAll(remaining.partitions());
         return failing.isEmpty() && initialBacklog.isEmpty();
+    }
+
+    /** Reports the replicas that keep failing to open, or to be deleted. The node is not ready meanwhile. */
+    public List<StatusNotice> notices() {
+        return recurring.values().stream()
+                .min(Comparator.naturalOrder())
+                .map(first -> new StatusNotice(
+                        ErrorCode.STORAGE_FAILED,
+                        "node " + nodeId + " " + first,
+                        "see the node's log for all such replicas, and check the disk of data.dir; the node keeps retrying",
+                        Severity.PROBLEM))
+                .stream()
+                .toList();
     }
 
     /** Performs the steps of a backlog, and returns those that are left for the next pass. */
@@ -329,7 +349,11 @@ public final class ReplicaReconciler {
 
     private void failed(PartitionId id, String what, Exception failure) {
         String reason = failure.toString();
-        if (!Objects.equals(failing.put(id, reason), reason)) {
+        String previous = failing.put(id, reason);
+        if (previous != null) {
+            recurring.put(id, what + ": " + reason);
+        }
+        if (!reason.equals(previous)) {
             LOG.warn("{} ({}); it will be retried", what, id.asUuid(), failure);
         }
     }

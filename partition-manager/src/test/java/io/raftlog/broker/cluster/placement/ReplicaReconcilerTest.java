@@ -190,6 +190,23 @@ class ReplicaReconcilerTest {
         assertThat(files.serving).hasSize(3).allMatch(metadata.image()::contains);
     }
 
+    @Test
+    void aFailureIsANoticeFromItsFirstRetryUntilItEnds() {
+        createOnThisNode("old", 1);
+        reconciler.reconcile(metadata.image());
+        metadata.delete("old");
+        files.undeletable = true;
+
+        reconciler.reconcile(metadata.image());
+        assertThat(reconciler.notices()).isEmpty();
+        reconciler.reconcile(metadata.image());
+        assertThat(reconciler.notices()).singleElement().asString().contains("node 1 cannot delete", "read-only");
+
+        files.undeletable = false;
+        reconciler.reconcile(metadata.image());
+        assertThat(reconciler.notices()).isEmpty();
+    }
+
     private void createOnThisNode(String name, int partitions) {
         metadata.apply(Commands.createTopic(
                 new UUID(name.hashCode(), 0),
