@@ -24,6 +24,8 @@ public interface LocalPartition {
 
     void allowResumption(long producerId);
 
+    boolean isBelowSegmentLimit();
+
     CompletableFuture<AppendResult> refuse(ByteBuffer batch, Refusal refusal);
 
     FetchResult fetch(long offset, int maxBytes, Isolation isolation);

@@ -42,7 +42,7 @@ public final class LogMaintainer {
     private static final Logger LOG = LoggerFactory.getLogger(LogMaintainer.class);
 
     /** The size from which a segment is rolled by age whatever the number of segments. */
-    private static final int MIN_SEGMENT_BYTES = 1 << 20;
+    public static final int MIN_SEGMENT_BYTES = 1 << 20;
 
     private final PartitionId id;
     private final PartitionStateMachine machine;
@@ -97,6 +97,11 @@ public final class LogMaintainer {
         segmentLimit = segments;
     }
 
+    boolean isBelowSegmentLimit() {
+        // A compacted log needs room for three: the compacted, the sealed and the active segment.
+        return machine.log().segmentCount() < Math.max(3, segmentLimit);
+    }
+
     /**
      * The current log. If a seed has replaced the log, this drops the cached compaction progress and sets the segment
      * size again.
@@ -125,8 +130,7 @@ public final class LogMaintainer {
         }
         List<SegmentInfo> segments = log().segments();
         SegmentInfo active = segments.get(segments.size() - 1);
-        // A compacted log needs room for three: the compacted, the sealed and the active segment.
-        boolean hasRoom = segments.size() < Math.max(3, segmentLimit) || active.sizeBytes() >= MIN_SEGMENT_BYTES;
+        boolean hasRoom = isBelowSegmentLimit() || active.sizeBytes() >= MIN_SEGMENT_BYTES;
         if (hasRoom && current.shouldRoll(active, nowMs)) {
             log().roll();
         }

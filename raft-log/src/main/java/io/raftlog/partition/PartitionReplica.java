@@ -459,6 +459,12 @@ public final class PartitionReplica implements LocalPartition {
         return machine.damage();
     }
 
+    /** Whether the heap has room for another segment of less than {@link LogMaintainer#MIN_SEGMENT_BYTES}. */
+    @Override
+    public boolean isBelowSegmentLimit() {
+        return maintainer.isBelowSegmentLimit();
+    }
+
     public int segmentCount() {
         return machine.log().segmentCount();
     }

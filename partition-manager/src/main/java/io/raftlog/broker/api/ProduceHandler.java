@@ -9,6 +9,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.AppendResult.Appended;
 import io.raftlog.partition.LocalPartition;
+import io.raftlog.partition.LogMaintainer;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -36,6 +38,8 @@ import java.util.stream.IntStream;
  */
 public final class ProduceHandler {
     private static final int MAX_COPIES = 1000;
+    /** A segment holds at most this many offsets, however few bytes they take. */
+    private static final long SEGMENT_OFFSETS = Integer.MAX_VALUE;
 
     /** The first cluster level at which every node accepts batches with offset gaps. */
     private static final int COPIES_LEVEL = 2;
@@ -81,6 +85,8 @@ public final class ProduceHandler {
     private final ProducerIds producerIds;
     private final ClusterClock clock;
     private final NodeMeter meter;
+    /** The segments that the copies in flight may add. The limit of a replica counts them only once they exist. */
+    private final Semaphore pendingSegments = new Semaphore(MAX_COPIES);
 
     /**
      * @param inFlight counts the bytes of all unacknowledged batches; its capacity limits only the batches of raftlog's
@@ -187,6 +193,35 @@ public final class ProduceHandler {
                             "finish the upgrade first: raftlog cluster upgrade")
                     .toFuture();
         }
+        return copyWithinSegmentLimit(id, batches);
+    }
+
+    private CompletableFuture<Long> copyWithinSegmentLimit(PartitionId id, List<ByteBuffer> batches) {
+        long bytes = batches.stream().mapToLong(ByteBuffer::remaining).sum();
+        long offsets = batches.stream()
+                .filter(batch -> matches(batch, header -> header.offsets() > 0))
+                .mapToLong(batch -> RecordBatch.of(batch).offsets())
+                .sum();
+        boolean sparse = offsets / (SEGMENT_OFFSETS / LogMaintainer.MIN_SEGMENT_BYTES) > bytes;
+        if (sparse && !routing.find(id).map(LocalPartition::isBelowSegmentLimit).orElse(true)) {
+            return new RequestException(
+                            ErrorCode.LIMIT_EXCEEDED,
+                            "skipping " + offsets + " offsets takes segments, and " + routing.name(id)
+                                    + " has as many as the heap allows",
+                            "delete old records with raftlog topic trim, or raise the heap on every node")
+                    .toFuture();
+        }
+        int segments = (int) (offsets / SEGMENT_OFFSETS);
+        if (!pendingSegments.tryAcquire(segments)) {
+            return new RequestException(ErrorCode.BUSY, "other copies are creating segments", "try again shortly")
+                    .toFuture();
+        }
+        return CompletableFuture.completedFuture(batches)
+                .thenCompose(all -> appendCopies(id, all))
+                .whenComplete((end, failure) -> pendingSegments.release(segments));
+    }
+
+    private CompletableFuture<Long> appendCopies(PartitionId id, List<ByteBuffer> batches) {
         List<CompletableFuture<Appended>> results = withinLimit(
                 id,
                 batches,

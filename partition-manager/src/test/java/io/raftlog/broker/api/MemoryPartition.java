@@ -41,6 +41,7 @@ public final class MemoryPartition implements LocalPartition {
     public volatile boolean holdBack;
     public int leaderId = 1;
     boolean confirmsLeadership = true;
+    boolean belowSegmentLimit = true;
     /** The number of batches in each append call. */
     public final List<Integer> appends = new ArrayList<>();
     /** The transactions that were ended. Their markers are recorded here and not written to the log. */
@@ -62,6 +63,11 @@ public final class MemoryPartition implements LocalPartition {
 
     MemoryPartition(PartitionId id) {
         this.id = id;
+    }
+
+    @Override
+    public boolean isBelowSegmentLimit() {
+        return belowSegmentLimit;
     }
 
     @Override

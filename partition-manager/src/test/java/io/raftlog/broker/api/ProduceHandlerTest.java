@@ -104,6 +104,27 @@ class ProduceHandlerTest {
     }
 
     @Test
+    void copiesThatSkipOffsetsAddABoundedNumberOfSegments() {
+        node.apply(Commands.raiseLevel(
+                Format.NEWEST_LEVEL, node.images.latest().nodes().keySet()));
+        PartitionId id = orders.partitionId(0);
+        List<ByteBuffer> gaps = Collections.nCopies(600, EmptyBatch.spanning(0, Integer.MAX_VALUE, 0));
+
+        node.host(id).holdBack = true;
+        var first = handler.copy(id, gaps);
+        assertThat(MemoryNode.refusal(handler.copy(orders.partitionId(1), gaps)).code())
+                .isEqualTo(ErrorCode.BUSY);
+        node.host(id).holdBack = false;
+        node.host(id).release();
+        assertThat(first).isCompleted();
+        assertThat(handler.copy(id, gaps)).isCompleted();
+
+        node.host(id).belowSegmentLimit = false;
+        assertThat(MemoryNode.refusal(handler.copy(id, gaps)).code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
+        assertThat(handler.copy(id, List.of(MemoryNode.batch(10)))).isCompleted();
+    }
+
+    @Test
     void aRequestWithTooManyCopiesOrNoneIsRefused() {
         for (int count : new int[] {0, 1001}) {
             var result = handler.copy(orders.partitionId(0), Collections.nCopies(count, MemoryNode.batch(10)));
