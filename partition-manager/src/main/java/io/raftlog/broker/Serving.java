@@ -181,7 +181,8 @@ record Serving(
                         leaderships(storage.replicas()),
                         kafkaAddresses,
                         Format.NEWEST_LEVEL,
-                        storage.state().ownProducerLimit()));
+                        storage.state().ownProducerLimit(),
+                        storage.state().fullPartitions()));
         node.resources().add(consensus.quorum().serve());
         node.resources().add(RaftPortLinks.servePreVotes(port, consensus.liveness()::handlePreVote));
         node.resources().add(port.serveStreams(HeartbeatSender.METHOD, heartbeats));
@@ -336,8 +337,8 @@ record Serving(
                 consensus.metadata(),
                 () -> node.images().transactions().partitionBytes()
                         > node.config().transactions().maxIdBytes(),
-                (partition, producerId) ->
-                        storage.state().transactionRefusal(storage.replicas(), partition, producerId));
+                (partition, producerId) -> storage.state()
+                        .transactionRefusal(storage.replicas(), consensus.liveness()::isFull, partition, producerId));
         TransactionMarkers markers = new TransactionMarkers(
                 node.images(), storage.replicas(), recovery.orphans(), coordinator::endTransaction, commands, clock);
         PeriodicTask marking = node.resources().add(new PeriodicTask("transactions", markers::pass));

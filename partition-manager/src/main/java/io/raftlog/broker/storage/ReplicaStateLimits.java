@@ -9,7 +9,10 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +41,11 @@ public final class ReplicaStateLimits {
     /** The index of aborted transactions takes 52 bytes for each, so they may take about a tenth of the heap. */
     private static final long HEAP_PER_ABORTED_TRANSACTION = 512;
 
+    private static final Refusal FULL_ELSEWHERE = new Refusal(
+            ErrorCode.LIMIT_EXCEEDED,
+            "a partition of the transaction is at its limit of producers or of aborted transactions",
+            "wait 15 minutes for idle producers to expire, delete old records with raftlog topic trim, or raise the heap on every node");
+
     private final int maxProducers;
     private final Duration producerIdExpiration;
     private final long heap;
@@ -47,6 +55,7 @@ public final class ReplicaStateLimits {
     private volatile int producerLimit;
     private volatile long producerBytes;
     private volatile int abortedLimit = UNLIMITED;
+    private volatile Set<PartitionId> fullPartitions = Set.of();
 
     /**
      * @param maxProducers the configured limit for one partition
@@ -74,6 +83,11 @@ public final class ReplicaStateLimits {
         return ownProducerLimit;
     }
 
+    /** The partitions whose replica here refuses the transactions of new producers, or all transactions. */
+    public Set<PartitionId> fullPartitions() {
+        return fullPartitions;
+    }
+
     public long producerBytes() {
         return producerBytes;
     }
@@ -88,12 +102,17 @@ public final class ReplicaStateLimits {
      * Decides whether a transaction may add a partition. The transaction's marker cannot be refused, and it adds a
      * producer and an aborted transaction to the partition even if no batch precedes it.
      *
-     * @return empty if this node's replica has room for both, or if the node has no replica
+     * @param isFullElsewhere tests whether a partition is among the {@link #fullPartitions} of another node. It decides
+     *     only if this node has no replica, because it cannot tell known producers from new ones
+     * @return empty if the partition has room for both
      */
-    public Optional<Refusal> transactionRefusal(OpenReplicas open, PartitionId partition, long producerId) {
-        return open.replica(partition)
-                .flatMap(replica -> transactionRefusal(
-                        replica.hasProducer(producerId) ? 0 : replica.producerCount(), replica::abortedCount));
+    public Optional<Refusal> transactionRefusal(
+            OpenReplicas open, Predicate<PartitionId> isFullElsewhere, PartitionId partition, long producerId) {
+        PartitionReplica replica = open.replica(partition).orElse(null);
+        if (replica == null) {
+            return isFullElsewhere.test(partition) ? Optional.of(FULL_ELSEWHERE) : Optional.empty();
+        }
+        return transactionRefusal(replica.hasProducer(producerId) ? 0 : replica.producerCount(), replica::abortedCount);
     }
 
     /** @param producers the partition's producers; 0 if the transaction's producer is among them */
@@ -121,6 +140,11 @@ public final class ReplicaStateLimits {
         boolean scarce = countProducers(
                 replicas.stream().mapToInt(PartitionReplica::producerCount).toArray());
         countAborted(replicas.stream().mapToInt(PartitionReplica::abortedCount).toArray());
+        fullPartitions = replicas.stream()
+                .filter(replica -> transactionRefusal(replica.producerCount(), replica::abortedCount)
+                        .isPresent())
+                .map(PartitionReplica::id)
+                .collect(Collectors.toUnmodifiableSet());
         // The other half of the share is for the indexes.
         int segmentLimit = fairLimit(
                 replicas.stream().mapToInt(PartitionReplica::segmentCount).toArray(),

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,7 +106,10 @@ final class HeartbeatReceiver implements AutoCloseable {
                 new ReportedLeaders.Report(first, epochs),
                 kafkaAddresses,
                 heartbeat.getNewestLevel(),
-                heartbeat.getProducerLimit());
+                heartbeat.getProducerLimit(),
+                heartbeat.getFullPartitionsList().stream()
+                        .map(Protos::partitionId)
+                        .collect(Collectors.toSet()));
     }
 
     @Override

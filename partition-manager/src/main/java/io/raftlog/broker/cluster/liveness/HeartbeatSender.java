@@ -66,6 +66,7 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
                 .setMetadataVersion(beat.metadataVersion())
                 .setNewestLevel(beat.newestLevel())
                 .setProducerLimit(beat.producerLimit());
+        beat.fullPartitions().forEach(partition -> heartbeat.addFullPartitions(Protos.partitionId(partition)));
         beat.kafkaAddresses().forEach((name, address) -> heartbeat.putKafkaAddresses(name, address.toString()));
         Map<PartitionId, Integer> epochs = beat.leads().epochs();
         epochs.forEach((partition, epoch) -> {

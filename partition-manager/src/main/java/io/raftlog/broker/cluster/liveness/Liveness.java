@@ -4,6 +4,7 @@ import io.raftlog.broker.cluster.liveness.FailureDetector.PendingPreVote;
 import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PartitionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -170,6 +171,12 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
                 .filter(limit -> limit > 0)
                 .min()
                 .orElse(Integer.MAX_VALUE);
+    }
+
+    /** Whether an unsuspected node has announced that its replica has no room for another transaction. */
+    public boolean isFull(PartitionId partition) {
+        return lastBeats.entrySet().stream()
+                .anyMatch(last -> last.getValue().fullPartitions().contains(partition) && !suspects(last.getKey()));
     }
 
     /** Handles a pre-vote request of another node. */

@@ -1,6 +1,7 @@
 package io.raftlog.broker.cluster.liveness;
 
 import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +24,7 @@ public interface PeerLinks extends AutoCloseable {
      * @param kafkaAddresses the advertised address of each of the node's Kafka listeners, by name
      * @param newestLevel the highest cluster level that the node supports
      * @param producerLimit the number of producers for each partition that the node has room for
+     * @param fullPartitions the partitions whose replica on the node has no room for the marker of another transaction
      */
     record Beat(
             long incarnation,
@@ -32,7 +34,8 @@ public interface PeerLinks extends AutoCloseable {
             ReportedLeaders.Report leads,
             Map<String, NodeAddress> kafkaAddresses,
             int newestLevel,
-            int producerLimit) {}
+            int producerLimit,
+            Set<PartitionId> fullPartitions) {}
 
     /** Receives the events of the heartbeat streams. Called from any thread, in order for each node. */
     interface Listener {

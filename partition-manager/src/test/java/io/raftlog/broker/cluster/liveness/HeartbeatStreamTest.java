@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the heartbeat stream between two nodes over real connections. */
 class HeartbeatStreamTest {
+    private static final PartitionId FULL = new PartitionId(new UUID(2, 0), 1);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final LivenessSettings SETTINGS = new LivenessSettings(Duration.ofMillis(20), Duration.ofMinutes(5));
     private static final int WATCHED = 1;
@@ -57,7 +58,8 @@ class HeartbeatStreamTest {
                                 new ReportedLeaders.Report(true, leads),
                                 Map.of(),
                                 1,
-                                77)));
+                                77,
+                                Set.of(FULL))));
     }
 
     private Liveness watcher(PeerPort port) {
@@ -88,6 +90,7 @@ class HeartbeatStreamTest {
             awaitMayLead(watcher, false);
             assertThat(watcher.suspects(WATCHED)).isFalse();
             assertThat(watcher.producerLimit()).isEqualTo(77);
+            assertThat(watcher.isFull(FULL)).isTrue();
 
             takesNoRecords.set(false);
             awaitMayLead(watcher, true);
@@ -128,6 +131,7 @@ class HeartbeatStreamTest {
             heartbeats.close();
             awaitHealth(watcher, PeerHealth.State.SUSPECTED, "the node is starting or stopping");
             await().atMost(DEADLINE).until(() -> watcher.producerLimit() == Integer.MAX_VALUE);
+            assertThat(watcher.isFull(FULL)).isFalse();
             ports.stop(WATCHED);
             awaitHealth(watcher, PeerHealth.State.SUSPECTED, "nothing listens at");
 

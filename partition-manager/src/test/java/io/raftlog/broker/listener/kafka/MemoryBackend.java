@@ -81,7 +81,8 @@ final class MemoryBackend {
                         new ReportedLeaders.Report(true, Map.of()),
                         Map.of(NodeConfig.Listener.DEFAULT, new NodeAddress("127.0.0.1", 9093)),
                         1,
-                        Integer.MAX_VALUE));
+                        Integer.MAX_VALUE,
+                        Set.of()));
         return liveness;
     }
 
