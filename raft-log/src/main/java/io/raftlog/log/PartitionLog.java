@@ -313,16 +313,24 @@ public final class PartitionLog implements Closeable {
             // A reader that finds a detached file closed retries, so the new view must be published first.
             publish(current -> current.replaced(sealed, cleaned));
             sealed.forEach(Segment::detach);
-            swap.finish(sealed.stream().map(Segment::baseOffset).toList());
-            cleaned.file().unpin();
-            cleaned.saveIndexes(disk);
-            disk.syncDirectory(directory);
-            for (Segment old : sealed) {
-                old.release();
+            try {
+                swap.finish(sealed.stream().map(Segment::baseOffset).toList());
+                cleaned.file().unpin();
+                cleaned.saveIndexes(disk);
+                disk.syncDirectory(directory);
+            } finally {
+                for (Segment old : sealed) {
+                    old.release();
+                }
             }
             replaced[0] = true;
         });
         return replaced[0];
+    }
+
+    /** Whether the log owns this segment. It may own a cleaned one even if {@link #replace} has thrown. */
+    public boolean owns(Segment segment) {
+        return view.segments().contains(segment);
     }
 
     /**

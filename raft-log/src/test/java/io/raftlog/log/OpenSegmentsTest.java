@@ -14,6 +14,7 @@ import io.raftlog.record.CompressionCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -124,6 +125,22 @@ class OpenSegmentsTest {
         compact();
 
         beforeChange = () -> {};
+    }
+
+    @Test
+    void aCompactionThatFailsDuringItsSwapLeavesTheLogReadable() throws IOException {
+        Path swap = new SegmentFiles(directory, 0).swap();
+        Path firstIndex = new SegmentFiles(directory, 0).offsetIndex();
+        beforeChange = () -> {
+            if (Files.exists(swap) && !Files.exists(firstIndex)) {
+                beforeChange = () -> {};
+                throw new UncheckedIOException(new IOException("injected"));
+            }
+        };
+
+        assertThatThrownBy(this::compact).hasMessageContaining("injected");
+
+        assertThat(KeyedLog.entries(log)).isNotEmpty();
     }
 
     @Test

@@ -79,10 +79,16 @@ final class SegmentCleaning {
                 });
             }
             Segment complete = cleaned.complete(lastModifiedMs);
-            if (!log.replace(group.stream().map(SealedSegment::segment).toList(), complete)) {
+            try {
+                replaced =
+                        log.replace(group.stream().map(SealedSegment::segment).toList(), complete);
+            } finally {
+                // A failed swap may have published the segment, and readers then need its file.
+                replaced |= log.owns(complete);
+            }
+            if (!replaced) {
                 throw new CleaningStoppedException(files.log() + " was deleted while it was cleaned");
             }
-            replaced = true;
             bytesAfter += complete.sizeBytes();
         } finally {
             if (!replaced) {
