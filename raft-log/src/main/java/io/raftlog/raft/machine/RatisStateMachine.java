@@ -14,7 +14,7 @@ import io.raftlog.raft.ratis.ProposalRouter;
 import io.raftlog.raft.ratis.RatisGroup;
 import io.raftlog.raft.transport.AppendValidator;
 import io.raftlog.raft.transport.PeerIds;
-import io.raftlog.raft.workaround.LeaderEvents;
+import io.raftlog.raft.workaround.ClosingLeader;
 import io.raftlog.raft.workaround.ListenerTimers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -349,7 +349,7 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     @Override
     public void notifyNotLeader(Collection<TransactionContext> pendingEntries) throws IOException {
         orHalt("end of leadership", machine::leaderLost);
-        LeaderEvents.awaitCurrent(group().division());
+        ClosingLeader.awaitCurrentEvent(group().division());
     }
 
     @Override
@@ -357,6 +357,7 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         if (!self.getPeerId().equals(newLeader)) {
             orHalt("end of leadership", machine::leaderLost);
         } else {
+            ClosingLeader.requireOpen(group().info());
             // A new leader's vote for itself must be durable before it appends an entry of its term.
             settleVotes();
             orHalt("election", this::requireElected);

@@ -18,9 +18,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.Test;
@@ -44,6 +47,7 @@ class OvertakenElectionTest {
     private final List<Integer> appliedSizes = new CopyOnWriteArrayList<>();
 
     private final CompletableFuture<RatisGroup> opened = new CompletableFuture<>();
+    private volatile Runnable onLeaderLost = () -> {};
 
     @Test
     void aLeaderWithoutVotesStepsDownBeforeItAppendsAnEntry() throws Exception {
@@ -86,6 +90,64 @@ class OvertakenElectionTest {
             assertThat(appliedSizes).contains(3).doesNotContain(2);
             assertThat(halts).isEmpty();
         }
+    }
+
+    @Test
+    void aReplicaThatClosesDuringItsElectionDoesNotLead() throws Exception {
+        RaftMember alone = LoopbackMembers.alone();
+        try (RaftHost host = start(alone)) {
+            host.addGroup(GROUP, List.of(alone));
+            assertThat(propose(host, alone)).succeedsWithin(DEADLINE);
+            RaftServer.Division division = opened.join().division();
+            var closing = new CompletableFuture<Boolean>();
+            var resume = new CompletableFuture<Boolean>();
+            var removal = new FutureTask<>(() -> {
+                host.removeGroup(GROUP);
+                return GROUP;
+            });
+            try {
+                Thread election;
+                long lastIndex;
+                // The election is won without the lock, and needs it only to start the leader.
+                synchronized (division) {
+                    stepDown(division);
+                    lastIndex = opened.join().lastIndex();
+                    assertThat(RatisCandidate.create().startElection(division)).isTrue();
+                    election = await().atMost(DEADLINE)
+                            .until(OvertakenElectionTest::threadStartingALeader, Optional::isPresent)
+                            .orElseThrow();
+                    // The close pauses after it has found no leader to stop, and before it closes the Raft log.
+                    onLeaderLost = () -> {
+                        closing.complete(true);
+                        resume.join();
+                    };
+                    new Thread(removal).start();
+                    assertThat(closing).succeedsWithin(DEADLINE);
+                }
+                await().atMost(DEADLINE).until(() -> !election.isAlive());
+
+                assertThat(opened.join().lastIndex()).isEqualTo(lastIndex);
+            } finally {
+                resume.complete(true);
+            }
+            assertThat(removal).succeedsWithin(DEADLINE);
+            assertThat(halts).isEmpty();
+        }
+    }
+
+    private static Optional<Thread> threadStartingALeader() {
+        return Thread.getAllStackTraces().entrySet().stream()
+                .filter(stack -> stack.getValue().length > 0
+                        && stack.getValue()[0].getMethodName().equals("changeToLeader"))
+                .map(Map.Entry::getKey)
+                .findAny();
+    }
+
+    private static void stepDown(RaftServer.Division division) throws ReflectiveOperationException {
+        Method changeToFollower = division.getClass()
+                .getDeclaredMethod("changeToFollowerAndPersistMetadata", long.class, boolean.class, Object.class);
+        changeToFollower.setAccessible(true);
+        changeToFollower.invoke(division, division.getInfo().getCurrentTerm(), false, "test");
     }
 
     /** Raises the term and votes for itself, like a candidate whose thread was delayed. */
@@ -133,6 +195,11 @@ class OvertakenElectionTest {
         @Override
         public void opened(RaftGroupHandle handle) {
             opened.complete((RatisGroup) handle);
+        }
+
+        @Override
+        public void leaderLost() {
+            onLeaderLost.run();
         }
 
         @Override
