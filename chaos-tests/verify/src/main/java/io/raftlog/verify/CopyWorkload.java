@@ -82,7 +82,9 @@ public final class CopyWorkload implements WorkloadClient {
             written.add(ProducerRecord.of(to.topic(), copy.keyBytes(), copy.encode())
                     .withPartition(to.partition()));
         }
+        // An attempt is never recorded as acknowledged, so the availability check must not wait for it.
         Details details = Details.of("g", copies.group())
+                .with("untimed", true)
                 .with("commit", Map.of(from, record.offset() + 1))
                 .with("from", Collections.nCopies(count, List.of(from, record.offset())));
         long process = journal.newProcess();

@@ -77,8 +77,7 @@ public final class Journal {
     public boolean failed(long process, String function, EventPayload request, Details details, Throwable failure) {
         Throwable cause = Futures.cause(failure);
         if (cause instanceof RaftlogException known) {
-            Details withError =
-                    details.with("err", known.code().name()).with("why", String.valueOf(known.getMessage()));
+            Details withError = withError(details, known);
             if (known.definite()) {
                 recorder.fail(process, function, request, withError);
                 counters.refused();
@@ -91,6 +90,10 @@ public final class Journal {
         }
         counters.unknown();
         return true;
+    }
+
+    static Details withError(Details details, RaftlogException failure) {
+        return details.with("err", failure.code().name()).with("why", String.valueOf(failure.getMessage()));
     }
 
     /** Returns whether the failure is retriable, which means that the request itself was valid. */

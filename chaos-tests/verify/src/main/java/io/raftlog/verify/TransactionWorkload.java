@@ -105,10 +105,13 @@ public final class TransactionWorkload implements WorkloadClient {
             sender.begin();
             written = send(sender, records);
         } catch (RaftlogException e) {
-            return neverCommitted(process, request, false);
+            neverCommitted(process, request, Journal.withError(Details.NONE, e));
+            return false;
         }
         if (!commits) {
-            return neverCommitted(process, request, abort(sender));
+            boolean aborted = abort(sender);
+            neverCommitted(process, request, Details.NONE);
+            return aborted;
         }
         try {
             sender.commit();
@@ -134,10 +137,10 @@ public final class TransactionWorkload implements WorkloadClient {
         }
     }
 
-    private boolean neverCommitted(long process, EventPayload request, boolean continues) {
-        journal.recorder().fail(process, "txn", request, Details.NONE);
+    /** @param details the error, without which the checker takes the transaction for one that was aborted on purpose */
+    private void neverCommitted(long process, EventPayload request, Details details) {
+        journal.recorder().fail(process, "txn", request, details);
         journal.counters().refused();
-        return continues;
     }
 
     private void leaveOpen(TransactionalSender sender, long process) {
@@ -147,10 +150,10 @@ public final class TransactionWorkload implements WorkloadClient {
         try {
             sender.begin();
             send(sender, records);
+            neverCommitted(process, request, Details.NONE);
         } catch (RaftlogException e) {
-            // Ignore the failure. The transaction is never committed, so it does not matter which records it has.
+            neverCommitted(process, request, Journal.withError(Details.NONE, e));
         }
-        neverCommitted(process, request, false);
     }
 
     /** Sends the records, waits until all are acknowledged, and returns their offsets as a payload for the history. */

@@ -89,6 +89,11 @@ final class KafkaFailures {
         });
     }
 
+    /** A transaction's timeout raises its producer's epoch. Outside of transactions, a stale epoch is an anomaly. */
+    static InvalidTxnStateException transactionTimeout(InvalidProducerEpochException stale) {
+        return new InvalidTxnStateException(stale.getMessage());
+    }
+
     static RaftlogException translated(Exception failure) {
         if (failure.getClass() == KafkaException.class && failure.getCause() instanceof KafkaException cause) {
             // Unwrap the plain KafkaException in which a transactional producer rethrows an earlier failure.

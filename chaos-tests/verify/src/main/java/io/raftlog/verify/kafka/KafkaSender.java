@@ -10,7 +10,6 @@ import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
-import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.apache.kafka.common.errors.TimeoutException;
 
@@ -83,6 +82,9 @@ final class KafkaSender implements TransactionalSender {
             closedAfterFailure = true;
             abandon();
         }
+        if (transactional && failure instanceof InvalidProducerEpochException stale) {
+            return KafkaFailures.translated(KafkaFailures.transactionTimeout(stale));
+        }
         if (failure instanceof TimeoutException) {
             expired = true;
         }
@@ -103,9 +105,7 @@ final class KafkaSender implements TransactionalSender {
             try {
                 producer.commitTransaction();
             } catch (InvalidProducerEpochException e) {
-                // The transaction timed out. Translate the error, because the checker treats a stale epoch as an
-                // anomaly.
-                throw new InvalidTxnStateException(e.getMessage());
+                throw KafkaFailures.transactionTimeout(e);
             }
         });
         committed.run();

@@ -17,7 +17,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
-import org.apache.kafka.common.errors.InvalidTxnStateException;
 
 /**
  * Creates transactional producers that use one version of Kafka's transaction protocol.
@@ -132,8 +131,7 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
             sender.producer().sendOffsetsToTransaction(records.nextOffsets(), consumer.groupMetadata());
             sender.commit();
         } catch (InvalidProducerEpochException e) {
-            // The transaction timed out. Translate the error, because the checker treats a stale epoch as an anomaly.
-            throw new InvalidTxnStateException(e.getMessage());
+            throw KafkaFailures.transactionTimeout(e);
         }
     }
 }
