@@ -66,7 +66,15 @@ final class CallBudget extends ServerStreamTracer {
     /** The messages that wait for a quorum. The handler may request no more meanwhile, which is not the caller's fault. */
     private final AtomicInteger retained = new AtomicInteger();
 
+    /** The bytes of responses that had not been sent at the last {@link #flushed}, or that were written since. */
     private final AtomicLong responseBytes = new AtomicLong();
+
+    /** The number of responses since the last {@link #flushed}. */
+    private final AtomicLong responseCount = new AtomicLong();
+
+    /** The {@code growth} of the last {@link #flushed}, plus the increments since. */
+    private long windowGrowth;
+
     private volatile Context.@Nullable CancellableContext context;
     private @Nullable Future<?> timeout;
     private boolean hasMessage;
@@ -178,7 +186,8 @@ final class CallBudget extends ServerStreamTracer {
 
     @Override
     public void outboundWireSize(long bytes) {
-        responseBytes.addAndGet(bytes + FRAME_OVERHEAD_BYTES);
+        responseCount.incrementAndGet();
+        responseBytes.addAndGet(PREFIX_BYTES + bytes);
     }
 
     /** Whether gRPC may still hold response bytes of this call. */
@@ -189,13 +198,25 @@ final class CallBudget extends ServerStreamTracer {
     /** Counts responses that wait for the caller, which has taken {@code sentBytes} since the last flush. */
     void blocked(long sentBytes) {
         response.progress(sentBytes);
-        response.resize(Math.max(response.bytes(), responseBytes.get()));
+        response.resize(Math.max(response.bytes(), responseBytes.get() + FRAME_OVERHEAD_BYTES * responseCount.get()));
     }
 
-    /** Nothing waits for the caller now. The response of a unary call may still be on its way to the event loop. */
-    void flushed() {
+    /** Records a WINDOW_UPDATE of the caller. */
+    void windowUpdated(int increment) {
+        windowGrowth += increment;
+    }
+
+    /**
+     * Called when nothing waits for the caller. A response may still be on its way to the event loop, so only the bytes
+     * that have consumed the flow-control window count as sent.
+     *
+     * @param growth the stream's flow-control window minus its initial size
+     */
+    void flushed(long growth) {
         if (streaming) {
-            responseBytes.set(0);
+            responseBytes.addAndGet(growth - windowGrowth);
+            windowGrowth = growth;
+            responseCount.set(0);
             response.resize(0);
         }
     }

@@ -21,6 +21,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.listener.network.LimitedReads;
@@ -233,13 +234,14 @@ final class CallLimits {
             if (http2 == null || !channel.isActive()) {
                 return;
             }
+            Http2RemoteFlowController flow = http2.remote().flowController();
             List<CallBudget> blocked = new ArrayList<>();
             for (Map.Entry<Integer, CallBudget> entry : calls.entrySet()) {
                 Http2Stream stream = entry.getValue().hasResponse() ? http2.stream(entry.getKey()) : null;
-                if (stream != null && http2.remote().flowController().hasFlowControlled(stream)) {
+                if (stream != null && flow.hasFlowControlled(stream)) {
                     blocked.add(entry.getValue());
                 } else if (stream != null) {
-                    entry.getValue().flushed();
+                    entry.getValue().flushed((long) flow.windowSize(stream) - flow.initialWindowSize());
                 }
             }
             blocked.forEach(call -> call.blocked(writtenSinceFlush / blocked.size()));
@@ -278,6 +280,16 @@ final class CallLimits {
                 } finally {
                     STARTING.remove();
                 }
+            }
+
+            @Override
+            public void onWindowUpdateRead(ChannelHandlerContext context, int stream, int increment)
+                    throws Http2Exception {
+                CallBudget call = calls.get(stream);
+                if (call != null) {
+                    call.windowUpdated(increment);
+                }
+                super.onWindowUpdateRead(context, stream, increment);
             }
 
             /**

@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ClientCalls;
@@ -69,6 +71,9 @@ class CallLimitsTest {
 
     private final EventLoopGroup network = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private @Nullable Server server;
+
+    /** Runs on the handler's thread when a response is counted, before it is passed to the event loop. */
+    private volatile Runnable beforeWrite = () -> {};
 
     @AfterEach
     void stop() throws Exception {
@@ -279,15 +284,26 @@ class CallLimitsTest {
         serve(LONG_TIMEOUT);
         try (RawHttp2 caller = connect(0)) {
             caller.begin(1, ECHO);
-            // The flush of the headers can reset the count of the first response, so more requests follow.
-            await().atMost(DEADLINE).until(() -> {
-                caller.send(RawHttp2.DATA, 0, 1, RawHttp2.message(number(7)));
-                return budgets.responses().usedBytes() > 0;
-            });
+            byte[] message = RawHttp2.message(number(7));
+            for (int i = 0; i < 3; i++) {
+                var serialized = new CompletableFuture<Void>();
+                var flushed = new CompletableFuture<Void>();
+                beforeWrite = () -> {
+                    beforeWrite = () -> {};
+                    serialized.complete(null);
+                    flushed.orTimeout(DEADLINE.toSeconds(), TimeUnit.SECONDS).join();
+                };
+                caller.send(RawHttp2.DATA, 0, 1, message);
+                assertThat(serialized).succeedsWithin(DEADLINE);
+                // The refusal of another call flushes the connection while the response is on its way.
+                caller.begin(3 + 2 * i, "test.Service/Unknown");
+                endOf(3 + 2 * i, caller);
+                flushed.complete(null);
 
-            caller.send(RawHttp2.WINDOW_UPDATE, 0, 1, number(RESPONSE_BYTES));
-
-            await().atMost(DEADLINE).until(() -> budgets.responses().usedBytes() == 0);
+                await().atMost(DEADLINE).until(() -> budgets.responses().usedBytes() == message.length);
+                caller.send(RawHttp2.WINDOW_UPDATE, 0, 1, number(message.length));
+                await().atMost(DEADLINE).until(() -> budgets.responses().usedBytes() == 0);
+            }
         }
     }
 
@@ -406,6 +422,17 @@ class CallLimitsTest {
                 .install(NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)))
                 .bossEventLoopGroup(network)
                 .workerEventLoopGroup(network)
+                .addStreamTracerFactory(new ServerStreamTracer.Factory() {
+                    @Override
+                    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+                        return new ServerStreamTracer() {
+                            @Override
+                            public void outboundWireSize(long bytes) {
+                                beforeWrite.run();
+                            }
+                        };
+                    }
+                })
                 .addService(service)
                 .build()
                 .start();
