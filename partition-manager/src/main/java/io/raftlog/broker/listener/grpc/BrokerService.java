@@ -23,6 +23,7 @@ import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
+import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult.Appended;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.AppendCopiesResponse;
@@ -45,6 +46,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Binds the gRPC service that produces and fetches records.
@@ -52,8 +54,8 @@ import java.util.stream.Collectors;
  * <p>Thread-safe.
  */
 final class BrokerService {
-    /** The limit on the offsets of one partition in a request. Each waits for a quorum, and may search the log. */
-    private static final int MAX_OFFSETS_PER_PARTITION = 8;
+    /** How often a request may name one partition. Each entry reads the log, and a query also waits for a quorum. */
+    private static final int MAX_REPETITIONS = 8;
 
     private final Api api;
     private final Handlers handlers;
@@ -176,17 +178,25 @@ final class BrokerService {
     }
 
     private static io.raftlog.broker.api.FetchRequest fetchRequest(FetchRequest request) {
+        List<Target> targets = request.getPartitionsList().stream()
+                .map(entry -> new Target(
+                        Protos.partitionId(entry.getPartition()),
+                        entry.getOffset(),
+                        entry.getMaxBytes(),
+                        entry.getLeaderEpoch()))
+                .toList();
+        if (targets.size() > MAX_REPETITIONS) {
+            limitRepetitions(targets.stream().map(Target::partition));
+        }
         return new io.raftlog.broker.api.FetchRequest(
-                Duration.ofMillis(request.getMaxWaitMs()),
-                request.getMinBytes(),
-                request.getMaxBytes(),
-                request.getPartitionsList().stream()
-                        .map(entry -> new Target(
-                                Protos.partitionId(entry.getPartition()),
-                                entry.getOffset(),
-                                entry.getMaxBytes(),
-                                entry.getLeaderEpoch()))
-                        .toList());
+                Duration.ofMillis(request.getMaxWaitMs()), request.getMinBytes(), request.getMaxBytes(), targets);
+    }
+
+    private static void limitRepetitions(Stream<PartitionId> partitions) {
+        if (partitions.collect(Collectors.groupingBy(id -> id, Collectors.counting())).values().stream()
+                .anyMatch(count -> count > MAX_REPETITIONS)) {
+            throw RequestException.invalid("a request names a partition at most " + MAX_REPETITIONS + " times");
+        }
     }
 
     private static FetchResponse fetchResponse(FetchReply<ByteBuffer> reply) {
@@ -224,13 +234,7 @@ final class BrokerService {
     }
 
     private CompletableFuture<List<ListedOffset>> listOffsets(ListOffsetsRequest request) {
-        var counts = request.getPartitionsList().stream()
-                .collect(Collectors.groupingBy(
-                        entry -> Protos.partitionId(entry.getPartition()), Collectors.counting()));
-        if (counts.values().stream().anyMatch(count -> count > MAX_OFFSETS_PER_PARTITION)) {
-            throw RequestException.invalid(
-                    "a request names a partition at most " + MAX_OFFSETS_PER_PARTITION + " times");
-        }
+        limitRepetitions(request.getPartitionsList().stream().map(entry -> Protos.partitionId(entry.getPartition())));
         return Futures.all(
                 request.getPartitionsList().stream().map(this::listOffset).toList());
     }

@@ -310,6 +310,20 @@ class GrpcListenerTest {
     }
 
     @Test
+    void aFetchThatRepeatsAPartitionTooOftenIsRefused() {
+        FetchRequest once = fetch(server.id, 0, 0);
+
+        var fetched = server.broker()
+                .fetch(once.toBuilder()
+                        .addAllPartitions(Collections.nCopies(8, once.getPartitions(0)))
+                        .build());
+
+        assertThat(fetched.getPartitionsList())
+                .map(one -> one.getError().getCode())
+                .containsOnly(ErrorCode.INVALID_REQUEST.id());
+    }
+
+    @Test
     void garbageOnThePortDoesNotAffectOtherClients() throws Exception {
         byte[] garbage = new byte[100_000];
         new Random(42).nextBytes(garbage);
