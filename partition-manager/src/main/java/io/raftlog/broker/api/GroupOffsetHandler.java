@@ -149,7 +149,7 @@ record GroupOffsetHandler(
                             + ", more than " + MAX_METADATA_CHARACTERS,
                     "");
         }
-        return endOffsets.atLeast(partition, offset.offset()).handle((end, failure) -> {
+        return endOffsets.atLeast(partition, offset.offset(), image.version()).handle((end, failure) -> {
             if (failure != null) {
                 String reason = RequestException.find(failure)
                         .map(error -> error.refusal().toString())
