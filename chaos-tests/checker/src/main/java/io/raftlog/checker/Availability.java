@@ -42,7 +42,7 @@ final class Availability implements Detector {
             long length = clock.longest(from, to);
             if (length > maxGap) {
                 outages.merge(before.time(), after.time(), Math::max);
-                findings.add(finding("all partitions", before, after, length));
+                findings.add(finding("all partitions", before, after, settings.duration(length)));
             }
         });
         byKey(sends)
@@ -53,7 +53,7 @@ final class Availability implements Detector {
                             // cluster.
                             Map.Entry<Long, Long> outage = outages.lowerEntry(after.time());
                             if (length > maxGap && (outage == null || outage.getValue() <= before.time())) {
-                                findings.add(finding(key, before, after, length));
+                                findings.add(finding(key, before, after, settings.duration(length)));
                             }
                         }));
         return findings.stream();
@@ -78,7 +78,7 @@ final class Availability implements Detector {
         return keys;
     }
 
-    private static Finding finding(String place, Event before, Event after, long length) {
+    private static Finding finding(String place, Event before, Event after, String length) {
         return Finding.of(UNAVAILABLE, place, "nothing was acknowledged for " + length, before, after);
     }
 }

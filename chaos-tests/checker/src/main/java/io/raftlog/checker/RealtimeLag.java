@@ -33,9 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class RealtimeLag implements Detector {
     @Override
     public Stream<Finding> find(Facts facts, Settings settings) {
-        return settings.lagBound().isEmpty()
-                ? Stream.empty()
-                : new Sweep(facts, settings.lagBound().getAsLong()).findings();
+        return settings.lagBound().isEmpty() ? Stream.empty() : new Sweep(facts, settings).findings();
     }
 
     /** The polling state of one process. Its positions are kept in {@link ReadPositions}. */
@@ -69,6 +67,7 @@ final class RealtimeLag implements Detector {
     /** One pass over the operations that collects the findings. Confined to one thread. */
     private static final class Sweep {
         private final Facts facts;
+        private final Settings settings;
         private final long bound;
         private final long healed;
         private final Map<String, KnownRecords> known;
@@ -76,9 +75,10 @@ final class RealtimeLag implements Detector {
         private final Map<Long, Reader> readers = new HashMap<>();
         private final List<Finding> findings = new ArrayList<>();
 
-        Sweep(Facts facts, long bound) {
+        Sweep(Facts facts, Settings settings) {
             this.facts = facts;
-            this.bound = bound;
+            this.settings = settings;
+            this.bound = settings.lagBound().orElseThrow();
             this.healed = facts.lastFault();
             this.known = KnownRecords.of(facts);
         }
@@ -216,12 +216,13 @@ final class RealtimeLag implements Detector {
         private static Read last(List<Read> reads) {
             return reads.get(reads.size() - 1);
         }
-    }
 
-    private static Finding finding(String position, Observation observation, Operation poll) {
-        String what = "process " + poll.process() + " " + position + " and found nothing, "
-                + (poll.begin() - observation.event().time()) + " after the record at " + observation.offset()
-                + " was known";
-        return Finding.of(REALTIME_LAG, observation.key(), what, observation.event(), poll.last());
+        private Finding finding(String position, Observation observation, Operation poll) {
+            String what = "process " + poll.process() + " " + position + " and found nothing, "
+                    + settings.duration(poll.begin() - observation.event().time()) + " after the record at "
+                    + observation.offset()
+                    + " was known";
+            return Finding.of(REALTIME_LAG, observation.key(), what, observation.event(), poll.last());
+        }
     }
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.math.BigDecimal;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
 /**
@@ -33,6 +35,8 @@ import java.util.function.BiFunction;
  *     {@code maxGap}
  * @param stallBound {@code stall_bound}: how long a replica may go without applying an entry while its Raft group
  *     commits entries
+ * @param timeUnit {@code time_unit}: the unit of the history, {@code ns}, {@code us}, {@code ms} or {@code s}; if it is
+ *     known, findings give durations in seconds
  */
 public record Settings(
         OptionalLong maxGap,
@@ -44,7 +48,8 @@ public record Settings(
         Set<String> unavailableErrors,
         OptionalLong lagBound,
         OptionalLong returnWithin,
-        long stallBound) {
+        long stallBound,
+        Optional<TimeUnit> timeUnit) {
     private static final List<String> NAMES = List.of(
             "max_gap",
             "group_check",
@@ -54,7 +59,8 @@ public record Settings(
             "unavailable_errors",
             "lag_bound",
             "return_within",
-            "stall_bound");
+            "stall_bound",
+            "time_unit");
 
     private static final long THIRTY_SECONDS_IN_NANOS = 30_000_000_000L;
 
@@ -68,7 +74,8 @@ public record Settings(
             Set.of("TIMEOUT", "NOT_LEADER", "UNAVAILABLE"),
             OptionalLong.empty(),
             OptionalLong.empty(),
-            THIRTY_SECONDS_IN_NANOS);
+            THIRTY_SECONDS_IN_NANOS,
+            Optional.empty());
 
     public Settings {
         logStarts = Map.copyOf(logStarts);
@@ -87,6 +94,7 @@ public record Settings(
         Map<String, Long> starts = new HashMap<>();
         start.properties()
                 .forEach(each -> starts.put(each.getKey(), integer("log_start of " + each.getKey(), each.getValue())));
+        Optional<TimeUnit> unit = field(fields, "time_unit", Settings::unit);
         return new Settings(
                 optionalInteger(fields, "max_gap"),
                 field(fields, "group_check", Settings::string),
@@ -97,7 +105,9 @@ public record Settings(
                 field(fields, "unavailable_errors", Settings::strings).orElse(DEFAULT.unavailableErrors),
                 optionalInteger(fields, "lag_bound"),
                 optionalInteger(fields, "return_within"),
-                optionalInteger(fields, "stall_bound").orElse(DEFAULT.stallBound));
+                optionalInteger(fields, "stall_bound")
+                        .orElse(unit.orElse(TimeUnit.NANOSECONDS).convert(DEFAULT.stallBound, TimeUnit.NANOSECONDS)),
+                unit);
     }
 
     private static JsonNode readObject(String json) {
@@ -140,6 +150,16 @@ public record Settings(
         return value.textValue();
     }
 
+    private static TimeUnit unit(String name, JsonNode value) {
+        return switch (string(name, value)) {
+            case "ns" -> TimeUnit.NANOSECONDS;
+            case "us" -> TimeUnit.MICROSECONDS;
+            case "ms" -> TimeUnit.MILLISECONDS;
+            case "s" -> TimeUnit.SECONDS;
+            default -> throw new IllegalArgumentException(name + " must be ns, us, ms or s");
+        };
+    }
+
     private static Set<String> strings(String name, JsonNode value) {
         require(value.isArray(), name + " must be a list of strings");
         Set<String> strings = new HashSet<>();
@@ -151,6 +171,14 @@ public record Settings(
         if (!condition) {
             throw new IllegalArgumentException(message);
         }
+    }
+
+    /** Formats a difference between two times of the history. */
+    String duration(long length) {
+        return timeUnit.map(unit -> BigDecimal.valueOf(unit.toMillis(length), 3)
+                                .stripTrailingZeros()
+                                .toPlainString() + " s")
+                .orElse(length + " time units");
     }
 
     long logStart(String key) {

@@ -34,7 +34,8 @@ final class StuckOperations implements Detector {
                 .map(operation -> Finding.of(
                         STUCK,
                         "process " + operation.process(),
-                        operation.function() + " had not returned " + (end - operation.begin()) + " later",
+                        operation.function() + " had not returned " + settings.duration(end - operation.begin())
+                                + " later",
                         operation.invoke()));
     }
 }

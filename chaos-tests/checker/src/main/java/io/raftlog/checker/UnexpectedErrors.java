@@ -48,7 +48,7 @@ final class UnexpectedErrors implements Detector {
             } else if (event.type() == EventType.NEMESIS && event.function().equals("log")) {
                 serverAssertion(event).ifPresent(findings::add);
             } else if (event.type() == EventType.NEMESIS && event.function().equals("status")) {
-                zombie(event, stalledSince, settings.stallBound()).ifPresent(findings::add);
+                zombie(event, stalledSince, settings).ifPresent(findings::add);
             }
         }
         return findings.stream();
@@ -98,7 +98,7 @@ final class UnexpectedErrors implements Detector {
      * Detects a zombie replica. {@code stalledSince} maps each replica to the first status event that reported its
      * current applied index.
      */
-    private static Optional<Finding> zombie(Event status, Map<String, Event> stalledSince, long bound) {
+    private static Optional<Finding> zombie(Event status, Map<String, Event> stalledSince, Settings settings) {
         Details now = status.details();
         String replica =
                 now.text("node").orElse("a node") + " " + now.text("replica").orElse("");
@@ -118,9 +118,9 @@ final class UnexpectedErrors implements Detector {
         }
         boolean groupAdvanced = now.number("committed").orElse(0)
                 > since.details().number("committed").orElse(0);
-        if (groupAdvanced && status.time() - since.time() >= bound) {
+        if (groupAdvanced && status.time() - since.time() >= settings.stallBound()) {
             stalledSince.put(replica, status);
-            String what = "healthy, and has applied nothing for " + (status.time() - since.time())
+            String what = "healthy, and has applied nothing for " + settings.duration(status.time() - since.time())
                     + " while its group committed";
             return Optional.of(Finding.of(ZOMBIE_REPLICA, replica.strip(), what, since, status));
         }

@@ -77,6 +77,7 @@ record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> e
      */
     static String config(String group) {
         Map<String, Object> config = new LinkedHashMap<>();
+        config.put("time_unit", "ns");
         config.put("max_gap", MAX_GAP.toNanos());
         config.put("group_check", group);
         config.put("known_errors", names(code -> !FORBIDDEN_ERRORS.contains(code)));

@@ -30,7 +30,8 @@ import picocli.CommandLine.Parameters;
             "A history is one event per line, {\"i\":0,\"t\":..,\"p\":..,\"type\":\"invoke\",\"f\":\"send\",\"v\":..} or"
                     + " [t,p,type,f,v,x],",
             "or one JSON array of events. Settings: max_gap, group_check, gapless, log_start, known_errors,",
-            "unavailable_errors, lag_bound, return_within, stall_bound; times in the unit of the history.",
+            "unavailable_errors, lag_bound, return_within, stall_bound; times in the unit of the history,",
+            "which time_unit names: ns, us, ms or s.",
             "Exit code 0 only if it is valid; 5 if it is not, or if that could not be decided."
         })
 final class VerifyHistory extends Subcommand {

@@ -73,7 +73,7 @@ class VerifyHistoryTest {
                 .isEqualTo("{\"valid\":false,\"anomalies\":{\"lost-acked\":1,\"unavailable\":1},\"examples\":{"
                         + "\"lost-acked\":[{\"place\":\"x\",\"what\":\"\\\"b\\\" was acknowledged at 1 and is not in the final"
                         + " scan\",\"events\":[3,5]}],\"unavailable\":[{\"place\":\"all partitions\",\"what\":"
-                        + "\"nothing was acknowledged for 100\",\"events\":[1,3]}]},\"undecided\":[],\"unseen\":1,"
+                        + "\"nothing was acknowledged for 100 time units\",\"events\":[1,3]}]},\"undecided\":[],\"unseen\":1,"
                         + "\"operations\":3,\"events\":6}\n");
     }
 
