@@ -35,6 +35,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Opens and closes Raft groups on this node until they match the replica assignment in the metadata. A group is deleted
@@ -112,7 +113,8 @@ public final class ReplicaReconciler {
             if (takeover.isPresent()) {
                 takeOver(takeover.get(), quarantined.contains(id), image.nameOf(id));
             } else if (phase == Reassignment.Phase.WIPING) {
-                if (delete(id, image.nameOf(id) + ", to be rebuilt")) {
+                // The step repeats until the metadata shows its report.
+                if (delete(id, image.nameOf(id) + ", to be rebuilt", present.contains(id) ? Level.INFO : Level.DEBUG)) {
                     reports.accept(Commands.stepDone(incoming.orElseThrow()));
                 }
             } else if (phase != Reassignment.Phase.ADDING || open.contains(id)) {
@@ -298,13 +300,17 @@ public final class ReplicaReconciler {
 
     /** Closes a replica and deletes its files. Returns false if that failed. */
     private boolean delete(PartitionId id, String description) {
+        return delete(id, description, Level.INFO);
+    }
+
+    private boolean delete(PartitionId id, String description, Level level) {
         try {
             replicas.retire(id);
             groups.remove(id.asUuid());
             replicas.discard(id);
             obsolete.remove(id);
             failing.remove(id);
-            LOG.info("deleted replica of {}", description);
+            LOG.atLevel(level).log("deleted replica of {}", description);
             return true;
         } catch (IOException | RuntimeException e) {
             failed(id, "cannot delete replica of " + description, e);

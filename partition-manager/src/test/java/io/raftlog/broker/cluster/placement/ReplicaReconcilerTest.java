@@ -2,6 +2,10 @@ package io.raftlog.broker.cluster.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.raftlog.broker.MemoryMetadata;
 import io.raftlog.broker.cluster.leadership.MemoryGroups;
 import io.raftlog.broker.storage.LocalReplicas;
@@ -32,6 +36,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 class ReplicaReconcilerTest {
     private static final UUID METADATA = new UUID(4, 2);
@@ -328,6 +333,33 @@ class ReplicaReconcilerTest {
         reconciler.reconcile(metadata.image());
 
         assertThat(groups.joined).containsExactly(broken.asUuid());
+    }
+
+    @Test
+    void theDeletionOfAReplicaIsLoggedOnceWhileItsReportIsInFlight() {
+        PartitionId broken = metadata.create("orders", 1, 3).partitionId(0);
+        files.onDisk.add(broken);
+        metadata.apply(Commands.rebuildReplica(broken, 1));
+        metadata.apply(Commands.stepDone(reassignment(broken)));
+        var logger = (Logger) LoggerFactory.getLogger(ReplicaReconciler.class);
+        var lines = new ListAppender<ILoggingEvent>();
+        lines.start();
+        logger.addAppender(lines);
+        logger.setLevel(Level.INFO);
+        try {
+            reconciler.reconcile(metadata.image());
+            reconciler.reconcile(metadata.image());
+        } finally {
+            logger.detachAppender(lines);
+            logger.setLevel(null);
+        }
+
+        assertThat(reports).hasSize(2);
+        assertThat(List.copyOf(lines.list))
+                .filteredOn(line ->
+                        line.getThreadName().equals(Thread.currentThread().getName()))
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .containsExactly("deleted replica of orders/0, to be rebuilt");
     }
 
     @Test
