@@ -13,8 +13,10 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -32,8 +34,8 @@ public final class TransactionCommands {
     /** Bounds the retries that pile up while the metadata group has no leader. */
     private static final int MAX_QUEUED = 10 * MAX_COMMANDS_PER_ENTRY;
 
-    /** Limits the total length of the transactional ids in an entry. */
-    private static final int MAX_ID_CHARACTERS = 256 << 10;
+    /** An entry takes no more commands once it has this size. */
+    private static final int FULL_ENTRY_BYTES = 256 << 10;
 
     static final long ANY_EPOCH = 0;
 
@@ -46,13 +48,17 @@ public final class TransactionCommands {
     }
 
     private record Queued(
-            TransactionChange command, long coordinatorEpoch, CompletableFuture<TransactionReply> reply) {}
+            TransactionChange.Builder command, long coordinatorEpoch, CompletableFuture<TransactionReply> reply) {}
 
     private final MetadataGroup group;
     private final BooleanSupplier full;
     private final PartitionLimits limits;
     private final long sender = ThreadLocalRandom.current().nextLong();
     private final List<Queued> queue = new ArrayList<>();
+
+    /** The latest report of markers in the queue, by transactional id. */
+    private final Map<String, Queued> reports = new HashMap<>();
+
     private boolean inFlight;
     private long entries;
 
@@ -92,13 +98,24 @@ public final class TransactionCommands {
                 return CompletableFuture.completedFuture(new TransactionReply.Refused(refusal.get()));
             }
         }
-        Queued one = new Queued(command, coordinatorEpoch, new CompletableFuture<>());
+        Queued one = new Queued(command.toBuilder(), coordinatorEpoch, new CompletableFuture<>());
         synchronized (this) {
+            Queued report = command.hasFinished() ? reports.get(command.getId()) : null;
+            if (report != null
+                    && report.command().getFinishedBuilder().getNumber()
+                            == command.getFinished().getNumber()) {
+                // Each partition reports its own marker. Separate commands would repeat an id of up to 32 KiB.
+                report.command().getFinishedBuilder().mergeFrom(command.getFinished());
+                return report.reply();
+            }
             if (queue.size() >= MAX_QUEUED) {
                 return CompletableFuture.completedFuture(new TransactionReply.Refused(Refusal.of(
                         ErrorCode.METADATA_UNAVAILABLE, MAX_QUEUED + " commands are waiting for the metadata group")));
             }
             queue.add(one);
+            if (command.hasFinished()) {
+                reports.put(command.getId(), one);
+            }
             if (inFlight) {
                 return one.reply();
             }
@@ -110,6 +127,7 @@ public final class TransactionCommands {
 
     private void sendQueued() {
         List<Queued> batch = new ArrayList<>();
+        List<TransactionChange> changes = new ArrayList<>();
         long number;
         long coordinatorEpoch;
         synchronized (this) {
@@ -118,25 +136,24 @@ public final class TransactionCommands {
                 return;
             }
             coordinatorEpoch = queue.get(0).coordinatorEpoch();
-            int characters = 0;
+            int bytes = 0;
             // Commands of other coordinator epochs wait for a later entry. This cannot reorder the commands of one
             // producer, because a producer waits for each response.
             for (Iterator<Queued> all = queue.iterator();
-                    all.hasNext() && batch.size() < MAX_COMMANDS_PER_ENTRY && characters < MAX_ID_CHARACTERS; ) {
+                    all.hasNext() && batch.size() < MAX_COMMANDS_PER_ENTRY && bytes < FULL_ENTRY_BYTES; ) {
                 Queued one = all.next();
                 if (one.coordinatorEpoch() == coordinatorEpoch) {
                     batch.add(one);
-                    characters += one.command().getId().length();
+                    TransactionChange change = one.command().build();
+                    changes.add(change);
+                    bytes += change.getSerializedSize();
+                    reports.remove(change.getId(), one);
                     all.remove();
                 }
             }
             number = ++entries;
         }
-        group.propose(Commands.changeTransactions(
-                        sender,
-                        number,
-                        coordinatorEpoch,
-                        batch.stream().map(Queued::command).toList()))
+        group.propose(Commands.changeTransactions(sender, number, coordinatorEpoch, changes))
                 .whenComplete((reply, failure) -> {
                     sendQueued();
                     complete(batch, reply, failure);

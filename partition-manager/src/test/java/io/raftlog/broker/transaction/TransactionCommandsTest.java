@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class TransactionCommandsTest {
@@ -137,6 +138,34 @@ class TransactionCommandsTest {
 
         assertThat(List.of(group.completeNext(), group.completeNext(), group.completeNext()))
                 .containsExactly(1, 3, 3);
+    }
+
+    @Test
+    void theQueuedReportsOfATransactionBecomeOneCommand() {
+        UUID topic = PartitionId.toTopicId(new UUID(5, 0));
+        Set<PartitionId> first = Set.of(new PartitionId(topic, 0));
+        Set<PartitionId> second = Set.of(new PartitionId(topic, 1));
+        TransactionChange inFlight = TransactionChanges.finished("tx", 1, Set.of(new PartitionId(topic, 2)), false);
+        TransactionChange otherId = TransactionChanges.finished("other", 1, first, false);
+        TransactionChange next = TransactionChanges.finished("tx", 2, first, false);
+
+        List<CompletableFuture<TransactionReply>> sent = Stream.of(
+                        inFlight,
+                        TransactionChanges.finished("tx", 1, first, false),
+                        otherId,
+                        TransactionChanges.finished("tx", 1, Set.of(), true),
+                        TransactionChanges.finished("tx", 1, second, false),
+                        next)
+                .map(commands::send)
+                .toList();
+        group.completeNext();
+
+        List<TransactionChange> changes = group.proposals.element().changes();
+        assertThat(changes).hasSize(3).endsWith(otherId, next);
+        assertThat(changes.get(0).getFinished().getPartitionsCount()).isEqualTo(2);
+        assertThat(changes.get(0).getFinished().getOffsets()).isTrue();
+        group.completeNext();
+        assertThat(sent).allMatch(CompletableFuture::isDone);
     }
 
     private CompletableFuture<TransactionReply> begin(int producerId) {
