@@ -13,15 +13,20 @@ import java.util.Map;
 public final class ConfigCapacity {
     static final long MAX_CHARACTERS = HeapShare.CONFIGS.bytes() / Character.BYTES;
 
-    /** The settings of one topic or group that are always accepted. */
+    /** The settings of one topic or group that are always accepted, if their values are short. */
     private static final long ORDINARY_CHARACTERS = 512;
+
+    /** Concurrent changes of different keys do not see each other, so each could otherwise add a long value. */
+    private static final int ORDINARY_VALUE_CHARACTERS = 32;
 
     private ConfigCapacity() {}
 
     /** Throws {@link RequestException} if the settings of a topic or group would grow beyond the cluster's limit. */
     static void require(MetadataImage image, String name, Map<String, String> before, Map<String, String> after) {
         long size = size(name, after);
-        if (size <= ORDINARY_CHARACTERS || size <= size(name, before)) {
+        boolean ordinary = size <= ORDINARY_CHARACTERS
+                && after.values().stream().allMatch(value -> value.length() <= ORDINARY_VALUE_CHARACTERS);
+        if (ordinary || size <= size(name, before)) {
             return;
         }
         if (size(image) + size - size(name, before) > MAX_CHARACTERS) {

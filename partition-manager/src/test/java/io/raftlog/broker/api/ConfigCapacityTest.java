@@ -24,6 +24,9 @@ class ConfigCapacityTest {
 
         assertThatThrownBy(() -> ConfigCapacity.require(image, "t", Map.of(), LONG))
                 .isInstanceOf(RequestException.class);
+        assertThatThrownBy(() ->
+                        ConfigCapacity.require(image, "t", Map.of(), Map.of("retention.ms", " ".repeat(400) + "1")))
+                .isInstanceOf(RequestException.class);
         ConfigCapacity.require(image, "t", Map.of(), Map.of("retention.ms", "1"));
         ConfigCapacity.require(image, "g0", LONG, LONG);
     }
