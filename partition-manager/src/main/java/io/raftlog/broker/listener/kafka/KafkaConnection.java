@@ -56,6 +56,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** The requests that a connection starts in a row before the other connections of its event loop get their turn. */
     private static final int MAX_ROUNDS = 16;
 
+    /** A small request can have a large response, so this much of a response counts as one more round. */
+    private static final int ROUND_BYTES = 1 << 10;
+
     /** The entries of a pipelined request that need no memory of their own: a batch for one partition. */
     private static final int FREE_PIPELINED_ENTRIES = 4;
 
@@ -81,6 +84,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private final RequestFrames frames;
     private final Slot slot;
     private final MemoryPool responses;
+    private final Turns turns;
     private final Duration maxIdle;
     /**
      * Requests that are read but not started. Produce requests that start together can share an entry of the Raft log.
@@ -91,8 +95,12 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     private final AppendOrder order = new AppendOrder();
     private boolean tickScheduled;
-    /** The requests that were started since the queue was last empty, or the connection last yielded. */
+    /** The rounds since the queue was last empty, or the connection last yielded. */
     private int rounds;
+
+    /** Resumes the connection; null unless it has yielded. */
+    private @Nullable Runnable nextTurn;
+
     /** Whether the client has ever sent a request before it had the response to the previous one. */
     private boolean pipelining;
 
@@ -117,9 +125,11 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             RequestFrames frames,
             Slot slot,
             MemoryPool responses,
+            Turns turns,
             Duration maxIdle) {
         this.slot = slot;
         this.responses = responses;
+        this.turns = turns;
         this.apis = apis;
         this.errorLog = errorLog;
         this.frames = frames;
@@ -298,7 +308,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     /** @return whether any request was started */
     private boolean startRequests(ChannelHandlerContext context) {
-        if (rounds >= MAX_ROUNDS) {
+        if (nextTurn != null) {
             return false;
         }
         List<Received> started = new ArrayList<>();
@@ -323,10 +333,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             }
         }
         rounds = queued.isEmpty() ? 0 : rounds + 1;
-        if (rounds == MAX_ROUNDS) {
-            // A scheduled task runs only after the event loop has served its other sockets.
-            context.executor().schedule(() -> resume(context), 0, TimeUnit.NANOSECONDS);
-        }
+        yieldIfDue(context);
         return true;
     }
 
@@ -342,7 +349,15 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         return List.of(bulk.start(apis, order, reason -> errorLog.report(client, UNREADABLE, key + ", " + reason)));
     }
 
+    private void yieldIfDue(ChannelHandlerContext context) {
+        if (rounds >= MAX_ROUNDS && nextTurn == null) {
+            nextTurn = () -> resume(context);
+            turns.add(context.executor(), nextTurn);
+        }
+    }
+
     private void resume(ChannelHandlerContext context) {
+        nextTurn = null;
         rounds = 0;
         advance(context);
     }
@@ -423,6 +438,11 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         long responseBytes = bytes;
         unflushedBytes += responseBytes;
         unflushedResponses++;
+        // The responses to producers and consumers grow only with the partitions that they have named.
+        if (requestContext.header.apiKey() != ApiKeys.PRODUCE && requestContext.header.apiKey() != ApiKeys.FETCH) {
+            rounds += (int) (responseBytes / ROUND_BYTES);
+            yieldIfDue(context);
+        }
         int last = response.size() - 1;
         response.subList(0, last).forEach(context::write);
         context.write(response.get(last)).addListener(written -> {
@@ -481,6 +501,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
+        if (nextTurn != null) {
+            turns.remove(context.executor(), nextTurn);
+        }
         queued.forEach(request -> request.frame().memory().release());
         queued.clear();
         while (!inFlight.isEmpty()) {

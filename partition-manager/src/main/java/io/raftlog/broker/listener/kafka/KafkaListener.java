@@ -46,13 +46,16 @@ public final class KafkaListener implements AutoCloseable {
         int maxRequestBytes = backend.config().kafka().orElseThrow().maxRequestBytes();
         Duration maxIdle = backend.config().limits().maxIdle();
         ClientErrorLog faults = new ClientErrorLog();
+        Turns turns = new Turns();
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-kafka", true), NioIoHandler.newFactory());
         Channel server = BoundedAcceptor.bind(listen, network, budgets.kafkaConnections(), (connection, slot) -> {
             RequestFrames frames = new RequestFrames(budgets.requests(), slot, maxRequestBytes);
             connection
                     .pipeline()
-                    .addLast(frames, new KafkaConnection(apis, faults, frames, slot, budgets.responses(), maxIdle));
+                    .addLast(
+                            frames,
+                            new KafkaConnection(apis, faults, frames, slot, budgets.responses(), turns, maxIdle));
         });
         return new KafkaListener(server, listen, network, fetches);
     }

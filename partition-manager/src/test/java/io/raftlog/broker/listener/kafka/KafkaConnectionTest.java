@@ -278,6 +278,26 @@ class KafkaConnectionTest {
     }
 
     @Test
+    void aLargeResponseYieldsTheEventLoop() {
+        var large = new MetadataResponseData().setClusterId("x".repeat(20_000));
+        EmbeddedChannel client = connect(memory);
+        AtomicInteger handled = new AtomicInteger();
+        var handledBeforeOthers = new CompletableFuture<Integer>();
+        apis.serve(ApiKeys.METADATA, (context, request) -> {
+            if (handled.incrementAndGet() == 1) {
+                handledBeforeOthers.completeAsync(handled::get, client.eventLoop());
+            }
+            return CompletableFuture.completedFuture(large);
+        });
+        client.freezeTime();
+
+        client.writeInbound(metadata(), metadata(), metadata());
+
+        assertThat(handledBeforeOthers).isCompletedWithValue(1);
+        assertThat(client.outboundMessages()).hasSize(3);
+    }
+
+    @Test
     void aConnectionIsBusyUntilItHasItsResponse() {
         var response = new CompletableFuture<MetadataResponseData>();
         apis.serve(ApiKeys.METADATA, (context, request) -> response);
@@ -703,7 +723,8 @@ class KafkaConnectionTest {
         RequestFrames frames = new RequestFrames(shared, slot, MAX_REQUEST_BYTES);
         return new EmbeddedChannel(
                 frames,
-                new KafkaConnection(apis, new ClientErrorLog(), frames, slot, responses, Duration.ofMinutes(10))) {
+                new KafkaConnection(
+                        apis, new ClientErrorLog(), frames, slot, responses, new Turns(), Duration.ofMinutes(10))) {
             @Override
             protected SocketAddress remoteAddress0() {
                 return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
