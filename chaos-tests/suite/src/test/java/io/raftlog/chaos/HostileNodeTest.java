@@ -2,15 +2,20 @@ package io.raftlog.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.NewTopic;
 import io.raftlog.fault.hostile.Attack;
 import io.raftlog.fault.hostile.Victim;
 import io.raftlog.fault.system.DutyCycle;
+import io.raftlog.model.PartitionId;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
 import io.raftlog.tools.cluster.NodeClassPath;
 import io.raftlog.verify.nodelog.LogRecord;
@@ -18,13 +23,22 @@ import io.raftlog.verify.nodelog.NodeLogChecker;
 import io.raftlog.verify.nodelog.NodeLogFiles;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -153,7 +167,8 @@ class HostileNodeTest {
                 "PATHS",
                 "MANY_CLIENTS",
                 "STATE_FLOOD",
-                "TOPIC_FLOOD"
+                "TOPIC_FLOOD",
+                "PROPOSAL_FLOOD"
             })
     void anotherClientIsServedDuringAndAfter(Attack attack) throws IOException {
         node().endure(attack);
@@ -198,13 +213,115 @@ class HostileNodeTest {
     @Test
     void aStarvedNodeServesANewTopicBesideAnotherClientsHundred() throws IOException {
         node().endure(Attack.SLOW_HTTP);
-        long pid = node().cluster.node(1).pid().orElseThrow();
 
-        try (DutyCycle quarter = DutyCycle.start(pid, Duration.ofMillis(25), Duration.ofMillis(75))) {
+        try (DutyCycle quarter = starve(node().cluster, 1)) {
             assertThat(errors(node().endure(Attack.TOPIC_FLOOD), ApiKeys.CREATE_TOPICS))
                     .containsExactly(Errors.NONE);
             Victim.of(node().cluster, 1, "single", 1);
         }
+    }
+
+    @LongRunning("a node that is short of CPU")
+    @Test
+    void aStarvedNodeOpensAndDeletesATopicWhileOthersComeAndGo() throws Exception {
+        node().partitions = 1;
+        node().endure(Attack.SLOW_HTTP);
+        LocalCluster cluster = node().cluster;
+        var stop = new AtomicBoolean();
+
+        try (Admin kafka = Admin.create(Map.of(
+                        "bootstrap.servers",
+                        cluster.kafkaServers(),
+                        "request.timeout.ms",
+                        120_000,
+                        "default.api.timeout.ms",
+                        120_000));
+                RaftlogClient churner = RaftlogClient.connect(cluster.clientConfig());
+                DutyCycle quarter = starve(cluster, 1)) {
+            var churn = CompletableFuture.runAsync(() -> churn(churner, stop), task -> new Thread(task).start());
+            Uuid id = kafka.createTopics(List.of(new org.apache.kafka.clients.admin.NewTopic("old", 3, (short) 1)))
+                    .topicId("old")
+                    .get();
+            assertThat(kafka.describeTopics(List.of("old"))
+                            .allTopicNames()
+                            .get()
+                            .values())
+                    .flatMap(TopicDescription::partitions)
+                    .allMatch(partition ->
+                            partition.leader() != null && partition.leader().id() == 1);
+            assertThat(replicasOnDisk(cluster, id)).hasSize(3);
+
+            kafka.deleteTopics(List.of("old")).all().get();
+
+            await().atMost(Duration.ofMinutes(2))
+                    .until(() -> replicasOnDisk(cluster, id).isEmpty());
+            node().endure(Attack.SLOW_HTTP);
+            stop.set(true);
+            churn.get();
+        } finally {
+            stop.set(true);
+            node().reusable = false;
+        }
+    }
+
+    private static void churn(RaftlogClient client, AtomicBoolean stop) {
+        for (int i = 0; !stop.get(); i++) {
+            client.admin()
+                    .createTopic(NewTopic.of("churn-" + i).withPartitions(5))
+                    .join();
+            if (i > 0) {
+                client.admin().deleteTopic("churn-" + (i - 1)).join();
+            }
+        }
+    }
+
+    private static List<Path> replicasOnDisk(LocalCluster cluster, Uuid topic) throws IOException {
+        var id = new UUID(topic.getMostSignificantBits(), topic.getLeastSignificantBits());
+        try (Stream<Path> replicas = Files.list(cluster.node(1).data().resolve("partitions"))) {
+            return replicas.filter(
+                            replica -> PartitionId.toTopicId(UUID.fromString(String.valueOf(replica.getFileName())))
+                                    .equals(id))
+                    .toList();
+        }
+    }
+
+    @LongRunning("starts three nodes")
+    @Test
+    void theMetadataLeaderSurvivesForgedProposalsAndAFloodOfForwardedOnes() {
+        discardNode();
+        // With these timeouts a starved leader keeps its leadership.
+        LocalCluster cluster = LocalCluster.create(
+                folder.resolve("three"),
+                LAYOUT.withNodes(3).withConfig(Map.of("peer.silence.ms", "8000", "election.timeout.ms", "15000")));
+        try {
+            cluster.start();
+            try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
+                int leader =
+                        client.admin().describeCluster().join().metadataLeader().orElseThrow();
+                Victim atLeader = Victim.of(cluster, leader, "at-leader", 3);
+                Victim atFollower = Victim.of(cluster, leader % 3 + 1, "at-follower", 3);
+                var random = new Random(SEED);
+
+                atLeader.endure(Attack.FORGED_RAFT_FRAMES, random);
+                try (DutyCycle quarter = starve(cluster, leader)) {
+                    assertThat(errors(
+                                    atFollower.endure(Attack.PROPOSAL_FLOOD, random),
+                                    ApiKeys.INCREMENTAL_ALTER_CONFIGS))
+                            .contains(Errors.NONE);
+                    atLeader.endure(Attack.SLOW_HTTP, random);
+                }
+
+                Victim.of(cluster, leader, "afterwards", 3);
+                assertThat(cluster.nodes()).extracting(NodeReport::state).containsOnly(NodeState.RUNNING);
+            }
+        } finally {
+            cluster.end();
+        }
+    }
+
+    /** Lets a node run for a quarter of the time. */
+    private static DutyCycle starve(LocalCluster cluster, int node) {
+        return DutyCycle.start(cluster.node(node).pid().orElseThrow(), Duration.ofMillis(25), Duration.ofMillis(75));
     }
 
     @LongRunning("starts a node of its own")

@@ -38,6 +38,9 @@ import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
@@ -101,7 +104,9 @@ public enum Attack {
     /** Group members and idempotent producers, until the node refuses more. */
     STATE_FLOOD(Attack::stateFlood),
     /** A request for a hundred topics, and many requests that each create the same topic automatically. */
-    TOPIC_FLOOD(Attack::topicFlood);
+    TOPIC_FLOOD(Attack::topicFlood),
+    /** More concurrent changes of the metadata than the Raft port has threads, and clients that miss their topics. */
+    PROPOSAL_FLOOD(Attack::proposalFlood);
 
     /** The number of connections of {@link #MANY_CLIENTS}. Each of the attacker's addresses has more than 1,000. */
     public static final int CLIENTS = 3_100;
@@ -124,9 +129,9 @@ public enum Attack {
         this.launcher = launcher;
     }
 
-    /** Whether the attack's effect outlasts it. It fills a limit of the cluster, and other clients cannot add to that. */
+    /** Whether the attack's effect outlasts it. It leaves topics or settings, or fills a limit of the cluster. */
     public boolean leavesState() {
-        return this == STATE_FLOOD || this == TOPIC_FLOOD;
+        return this == STATE_FLOOD || this == TOPIC_FLOOD || this == PROPOSAL_FLOOD;
     }
 
     void launch(Target target, Attacker attacker, Random random) throws IOException {
@@ -473,6 +478,22 @@ public enum Attack {
     private static void topicFlood(Target target, Attacker attacker, Random random) throws IOException {
         attacker.request(target.kafka(), 1, createTopics(IntStream.range(0, 100).mapToObj(i -> "flood-" + i)));
         attacker.request(target.kafka(), 100, metadata("flood", 1));
+    }
+
+    private static void proposalFlood(Target target, Attacker attacker, Random random) throws IOException {
+        for (int topic = 0; topic < 3; topic++) {
+            attacker.request(target.kafka(), 50, metadata("missing-" + topic, 1));
+        }
+        var group = new AlterConfigsResource()
+                .setResourceType(ConfigResource.Type.GROUP.id())
+                .setResourceName(GROUP);
+        group.configs()
+                .add(new AlterableConfig()
+                        .setName("consumer.session.timeout.ms")
+                        .setValue("50000"));
+        var change = new IncrementalAlterConfigsRequestData();
+        change.resources().add(group);
+        attacker.request(target.kafka(), 1_200, KafkaFrames.request(change, 1));
     }
 
     private static byte[] repeated(int count, IntFunction<byte[]> part) {

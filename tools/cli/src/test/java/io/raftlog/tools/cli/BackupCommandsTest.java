@@ -6,12 +6,15 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.Copies;
+import io.raftlog.client.admin.Topic;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.backup.Backup;
 import io.raftlog.tools.cli.output.Json;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -338,6 +341,52 @@ class BackupCommandsTest {
 
         assertThat(run("backup", "--to", "full", "-t", "large")).contains("4 records");
         assertThat(files("full", "backup.json")).hasSize(1);
+    }
+
+    @Test
+    void aPathAsTheNameOfATopicWritesNothingOutsideTheBackup() throws IOException {
+        run("topic", "create", "forged", "-p", "1");
+        runWithInput("a\n", "produce", "forged");
+        Path victim = folder.resolve("victim");
+        Backup.Listener silent = new Backup.Listener() {
+            @Override
+            public void onRead(int bytes) {}
+
+            @Override
+            public void warn(String line) {}
+        };
+
+        try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
+            Topic real = client.admin().copies().topics().join().stream()
+                    .filter(topic -> topic.name().equals("forged"))
+                    .findFirst()
+                    .orElseThrow();
+            for (String name : List.of(victim.toString(), "../../../victim")) {
+                var forged = new Topic(name, real.id(), 1, real.partitions(), Map.of(), Map.of(), real.createdAt());
+                Copies copies = returning(
+                        Copies.class,
+                        client.admin().copies(),
+                        "topics",
+                        CompletableFuture.completedFuture(List.of(forged)));
+                var admin = returning(io.raftlog.client.admin.Admin.class, client.admin(), "copies", copies);
+                RaftlogClient deceived = returning(RaftlogClient.class, client, "admin", admin);
+
+                assertThatThrownBy(() -> Backup.of(deceived, folder.resolve("deceived"), Set.of(), silent))
+                        .hasMessageContaining("is not a valid name");
+            }
+        }
+
+        assertThat(victim).doesNotExist();
+        run("topic", "delete", "forged", "--yes");
+    }
+
+    /** Returns a proxy of the object in which one method has another result. */
+    private static <T> T returning(Class<T> type, T object, String method, Object result) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(),
+                new Class<?>[] {type},
+                (proxy, called, arguments) ->
+                        called.getName().equals(method) ? result : called.invoke(object, arguments)));
     }
 
     @Test
