@@ -51,10 +51,12 @@ public final class RecoveryPlan {
      * A partition that continues without a quorum.
      *
      * @param winner the node whose replica is kept, or that gets an empty one
-     * @param endOffset the offset after the last record that is kept; records from there on may be lost
+     * @param highWatermark acknowledged records from there on may be lost, even below {@code endOffset}, because a
+     *     later leader may have overwritten the winner's uncommitted entries (Raft §5.3)
+     * @param endOffset the offset after the last record that is kept
      * @param empty whether no usable replica is left
      */
-    public record Takeover(PartitionId partition, int winner, long endOffset, boolean empty) {}
+    public record Takeover(PartitionId partition, int winner, long highWatermark, long endOffset, boolean empty) {}
 
     private final MetadataImage image;
 
@@ -222,6 +224,7 @@ public final class RecoveryPlan {
         takeovers.add(new Takeover(
                 id,
                 winner,
+                newest.map(replica -> replica.getValue().getHighWatermark()).orElse(0L),
                 newest.map(replica -> replica.getValue().getEndOffset()).orElse(0L),
                 newest.isEmpty()));
         // A damaged replica may hold records that the winner lacks.

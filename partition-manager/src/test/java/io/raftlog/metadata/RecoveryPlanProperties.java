@@ -123,12 +123,13 @@ class RecoveryPlanProperties {
         }
 
         private ReplicaSurvey.Builder replica(List<Integer> members) {
-            return ReplicaSurvey.newBuilder()
+            ReplicaSurvey.Builder replica = ReplicaSurvey.newBuilder()
                     .setTerm(3 + random.nextInt(3_000_000))
                     .setLastTerm(1 + random.nextInt(3))
                     .setLastIndex(random.nextInt(4))
                     .setEndOffset(random.nextInt(1_000))
                     .addAllVoters(members);
+            return replica.setHighWatermark(replica.getEndOffset() / 2);
         }
 
         /** Replaces the survey of a random replica, and returns its partition. */
@@ -236,6 +237,7 @@ class RecoveryPlanProperties {
             ReplicaSurvey kept = left.getOrDefault(takeover.winner(), ReplicaSurvey.getDefaultInstance());
             assertThat(takeover.winner()).isIn(plan.survivors());
             assertThat(takeover.empty()).isEqualTo(left.isEmpty());
+            assertThat(takeover.highWatermark()).isEqualTo(kept.getHighWatermark());
             assertThat(takeover.endOffset()).isEqualTo(kept.getEndOffset());
             assertThat(left.values()).noneMatch(other -> isAhead(other, kept));
         }

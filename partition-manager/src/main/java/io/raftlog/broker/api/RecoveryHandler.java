@@ -45,6 +45,7 @@ public record RecoveryHandler(String clusterId, Coordinator coordinator) {
                             .name())
                     .setPartition(takeover.partition().partition())
                     .setNodeId(takeover.winner())
+                    .setHighWatermark(takeover.highWatermark())
                     .setEndOffset(takeover.endOffset())
                     .setEmpty(takeover.empty());
         }

@@ -36,10 +36,12 @@ public record RecoveryReport(
      * A partition that continues without a quorum.
      *
      * @param nodeId the node that continues it
+     * @param highWatermark no acknowledged record below this offset is lost. The kept records from there on are not
+     *     known to be committed, so other records may have been acknowledged at their offsets
      * @param endOffset the end of the records that are kept, exclusive. Acknowledged records from there on are lost
      * @param empty whether no usable replica is left, so that the partition starts again at offset 0
      */
-    public record Partition(TopicPartition partition, int nodeId, long endOffset, boolean empty) {}
+    public record Partition(TopicPartition partition, int nodeId, long highWatermark, long endOffset, boolean empty) {}
 
     /**
      * A replica that the cluster cannot use, although it may hold records that the cluster lacks.

@@ -174,7 +174,9 @@ public final class Survivor implements AutoCloseable {
         return groups.state(id.asUuid())
                 .flatMap(state -> replicas.find(id)
                         .flatMap(LocalPartition::status)
-                        .map(status -> describe(state).setEndOffset(status.logEndOffset())))
+                        .map(status -> describe(state)
+                                .setHighWatermark(status.highWatermark())
+                                .setEndOffset(status.logEndOffset())))
                 .orElseGet(() -> describeNotOpen(id.asUuid()));
     }
 

@@ -184,6 +184,7 @@ public final class Descriptions {
                         .map(partition -> new RecoveryReport.Partition(
                                 new TopicPartition(partition.getTopic(), partition.getPartition()),
                                 partition.getNodeId(),
+                                partition.getHighWatermark(),
                                 partition.getEndOffset(),
                                 partition.getEmpty()))
                         .toList(),

@@ -121,11 +121,15 @@ final class ClusterRecover extends ChangingSubcommand {
         for (RecoveryReport.Partition partition : plan.partitions()) {
             String loss = partition.empty()
                     ? "ALL records: no intact replica is left"
-                    : "records from offset " + partition.endOffset() + " on";
+                    : "records from offset " + partition.highWatermark() + " on";
             table.row(partition.partition(), partition.nodeId(), partition.endOffset(), loss);
         }
         if (!plan.partitions().isEmpty()) {
             lines.addAll(table.lines());
+        }
+        if (plan.partitions().stream().anyMatch(partition -> partition.highWatermark() < partition.endOffset())) {
+            lines.add("records below the end offset are kept, but the last ones are not known to be committed:"
+                    + " others may have been acknowledged at their offsets");
         }
         lines.add("partitions that have their majority and lose nothing: "
                 + (plan.partitionCount() - plan.partitions().size()));
