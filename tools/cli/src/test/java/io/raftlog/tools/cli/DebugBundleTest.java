@@ -64,7 +64,11 @@ class DebugBundleTest {
             cluster.kill(1);
             Map<String, String> down = bundle("--data", "c");
             assertThat(down.get("missing.txt")).contains("cluster/health.json", "threads.txt: the node is not running");
-            assertThat(down).containsKeys("node-1/logs/node.log", "node-1/files.txt");
+            assertThat(down).containsKey("node-1/files.txt");
+            assertThat(down.get("node-1/logs/node.log"))
+                    .as("one line for the start of the group coordinator, and none from Kafka's library")
+                    .contains("this node coordinates consumer groups")
+                    .doesNotContainPattern("INFO +\\[.*] o\\.a\\.k\\.");
 
             Files.writeString(configuration, "ssl.password=hunter2\n", StandardOpenOption.APPEND);
             Map<String, String> broken = bundle("--config", configuration.toString());
