@@ -89,7 +89,10 @@ final class LogAccess {
             work.run();
             done = true;
         } finally {
-            failed |= !done;
+            // The two locks allow concurrent changes, so a success must not write the flag.
+            if (!done) {
+                failed = true;
+            }
         }
     }
 
