@@ -1,6 +1,5 @@
 package io.raftlog.broker.api;
 
-import com.google.protobuf.UnknownFieldSet;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.GroupCoordinator;
@@ -103,13 +102,8 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
             return CompletableFuture.completedFuture(
                     List.copyOf(offsets.offsets().values()));
         }
-        // Entries that differ only in unknown fields are equal, because each may select all partitions of its topic.
-        List<TopicToReset> distinct = topics.stream()
-                .map(topic -> topic.toBuilder()
-                        .setUnknownFields(UnknownFieldSet.getDefaultInstance())
-                        .build())
-                .distinct()
-                .toList();
+        // Repeated entries are dropped, because each may select all partitions of its topic.
+        List<TopicToReset> distinct = topics.stream().distinct().toList();
         return Futures.inBatches(
                         distinct,
                         1,
