@@ -25,7 +25,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.util.ReferenceCountUtil;
-import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.SlotPool.Slot;
@@ -153,7 +152,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
         var written = context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
         if (!written.isDone()) {
-            Lease unread = responses.lease(slot.address(), () -> BoundedAcceptor.abort(context.channel()));
+            // An eviction closes at once, because all callers of a page get their copy in one task of the event loop.
+            Lease unread = responses.lease(slot.address(), context::close);
             unread.resize(body.length);
             written.addListener(done -> unread.release());
         }

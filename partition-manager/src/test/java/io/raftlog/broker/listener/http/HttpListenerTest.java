@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tier.Slow;
@@ -15,10 +16,12 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -188,9 +191,54 @@ class HttpListenerTest {
     }
 
     @Test
+    void callersOfOnePageDoNotHoldAllTheirCopiesAtOnce() throws Exception {
+        // The pool never checks for stalled leases, so a slow machine causes no other evictions.
+        var responses = new MemoryPool(9 << 20, 0, check -> {});
+        listener.close();
+        listener = HttpListener.start(new NodeAddress("127.0.0.1", 0), withResponses(responses));
+        var page = new CompletableFuture<HttpPage>();
+        listener.serve("/large", () -> page);
+        var peakBytes = new AtomicLong();
+        List<Socket> open = new ArrayList<>();
+        try {
+            for (int i = 0; i < 8; i++) {
+                open.add(new Socket("127.0.0.1", listener.address().port()));
+                open.get(i)
+                        .getOutputStream()
+                        .write(GOOD.replace("/page", "/large").getBytes(US_ASCII));
+            }
+            send(GOOD);
+
+            page.complete(HttpPage.text(200, "x".repeat(8 << 20)));
+
+            await().pollInterval(Duration.ofMillis(1)).until(() -> {
+                peakBytes.accumulateAndGet(responses.usedBytes(), Math::max);
+                return responses.usage().evicted() >= 6;
+            });
+            assertThat(peakBytes.get()).isLessThan(17 << 20);
+        } finally {
+            for (Socket socket : open) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
     @Slow("waits for the request timeout of the listener")
     void anIncompleteRequestTimesOut() throws Exception {
         assertThat(send("GET /page HTTP/1.1\r\nHost:")).isEmpty();
+    }
+
+    private NodeBudgets withResponses(MemoryPool responses) {
+        return new NodeBudgets(
+                budgets.requests(),
+                responses,
+                budgets.peerFrames(),
+                budgets.kafkaConnections(),
+                budgets.grpcConnections(),
+                budgets.grpcCalls(),
+                budgets.peerConnections(),
+                budgets.httpConnections());
     }
 
     private HttpResponse<String> call(String method, String path) throws Exception {
