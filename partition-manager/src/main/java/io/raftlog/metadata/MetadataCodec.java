@@ -1,6 +1,8 @@
 package io.raftlog.metadata;
 
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftlog.format.Format;
 import io.raftlog.format.NewerCommandException;
@@ -27,6 +29,9 @@ import java.nio.ByteBuffer;
 
 /** Serializes the commands and replies of the metadata group, and converts the values in them. */
 public final class MetadataCodec {
+    /** Drops unknown fields, because each would take hundreds of bytes of heap on every replica. */
+    private static final Parser<Command> COMMANDS = DiscardUnknownFieldsParser.wrap(Command.parser());
+
     private MetadataCodec() {}
 
     /**
@@ -67,7 +72,7 @@ public final class MetadataCodec {
     /** Like {@link #decodeCommand}, but keeps the format field. */
     static Command decodeWithFormat(ByteBuffer bytes) {
         try {
-            Command command = Command.parseFrom(bytes.duplicate());
+            Command command = COMMANDS.parseFrom(bytes.duplicate());
             Format.METADATA_COMMAND.requireKnown(command.getFormat());
             validate(command);
             return command;

@@ -3,6 +3,7 @@ package io.raftlog.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.UnknownFieldSet;
 import io.raftlog.format.Format;
 import io.raftlog.format.NewerCommandException;
 import io.raftlog.metadata.v1.Command;
@@ -61,6 +62,18 @@ class MetadataStateMachineTest {
     void aMalformedCommandStopsTheReplica() {
         assertThatThrownBy(() -> machine.apply(new EntryPosition(1, 1), ByteBuffer.wrap(new byte[] {-1, -1, -1})))
                 .isInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void unknownFieldsOfACommandAreDropped() {
+        Command known = MetadataFixture.registration(1, 9401);
+        var unknown = UnknownFieldSet.newBuilder()
+                .addField(999, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+                .build();
+        Command padded = known.toBuilder().setUnknownFields(unknown).build();
+
+        assertThat(MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(padded, 2)))
+                .isEqualTo(known);
     }
 
     private void apply(Command command) {

@@ -1,6 +1,6 @@
 package io.raftlog.raft;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import java.io.Closeable;
 import java.io.IOException;
@@ -24,7 +24,7 @@ public interface PeerPort {
      * @param responses parses the messages of the node that serves the method
      * @param membersOnly whether the method is refused to a node that the serving node does not know
      */
-    record Method<Q extends MessageLite, R extends MessageLite>(
+    record Method<Q extends Message, R extends Message>(
             String name, Parser<Q> requests, Parser<R> responses, boolean membersOnly) {
         /** A method that only the nodes of the cluster may use. */
         public Method(String name, Parser<Q> requests, Parser<R> responses) {
@@ -32,7 +32,7 @@ public interface PeerPort {
         }
 
         /** A method that any node with the cluster's id may use. */
-        public static <Q extends MessageLite, R extends MessageLite> Method<Q, R> forAnyNode(
+        public static <Q extends Message, R extends Message> Method<Q, R> forAnyNode(
                 String name, Parser<Q> requests, Parser<R> responses) {
             return new Method<>(name, requests, responses, false);
         }
@@ -85,7 +85,7 @@ public interface PeerPort {
      * actions must not block. It fails with an {@link IOException} or a {@link java.util.concurrent.TimeoutException};
      * the node may have handled the request in both cases. A call that times out before it is sent is dropped.
      */
-    <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> call(
+    <Q extends Message, R extends Message> CompletableFuture<R> call(
             int nodeId, Method<Q, R> method, Q request, Duration timeout);
 
     /**
@@ -97,14 +97,13 @@ public interface PeerPort {
      * @throws RemoteFailureException if the node does not serve the method, for example because it is starting or
      *     stopping, or does not know this node yet
      */
-    <Q extends MessageLite, R extends MessageLite> Stream<Q, R> open(
-            int nodeId, Method<Q, R> method, Duration readTimeout) throws IOException;
+    <Q extends Message, R extends Message> Stream<Q, R> open(int nodeId, Method<Q, R> method, Duration readTimeout)
+            throws IOException;
 
     /** Serves the calls of a method. The handler runs on the thread that reads the connection, and must not block. */
-    <Q extends MessageLite, R extends MessageLite> Registration serveCalls(
+    <Q extends Message, R extends Message> Registration serveCalls(
             Method<Q, R> method, Function<Q, CompletableFuture<R>> handler);
 
     /** Serves the streams of a method. */
-    <Q extends MessageLite, R extends MessageLite> Registration serveStreams(
-            Method<Q, R> method, StreamHandler<Q, R> handler);
+    <Q extends Message, R extends Message> Registration serveStreams(Method<Q, R> method, StreamHandler<Q, R> handler);
 }

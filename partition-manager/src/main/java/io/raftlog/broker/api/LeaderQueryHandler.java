@@ -2,6 +2,7 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.LeaderQueries;
+import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.broker.runtime.LeaderRedirect;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
@@ -70,16 +71,20 @@ public final class LeaderQueryHandler implements LeaderQueries {
         this.executor = executor;
     }
 
-    /** Serves the queries of other nodes while the gate is open. */
+    /**
+     * Serves the queries of other nodes while the gate is open. They start one at a time, so that a flood has one task
+     * in the executor's queue.
+     */
     public PeerPort.Registration serve(ServingGate gate) {
+        var turns = new KeyedExecutor(executor);
         return port.serveCalls(
                 METHOD,
-                query -> CompletableFuture.completedFuture(query)
-                        .thenComposeAsync(
-                                same -> gate.refusal()
+                query -> turns.supply(
+                                METHOD,
+                                () -> gate.refusal()
                                         .map(refusal -> new RequestException(refusal).<TimedOffset>toFuture())
-                                        .orElseGet(() -> queryLocally(query)),
-                                executor)
+                                        .orElseGet(() -> queryLocally(query)))
+                        .thenCompose(started -> started)
                         .handle(LeaderQueryHandler::toResponse));
     }
 

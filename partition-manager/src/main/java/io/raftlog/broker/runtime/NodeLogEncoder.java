@@ -40,7 +40,8 @@ public final class NodeLogEncoder extends EncoderBase<ILoggingEvent> {
             "io.raftlog.broker.api.",
             "io.raftlog.broker.group.",
             "io.raftlog.broker.listener.",
-            "io.raftlog.raft.transport.PeerListener");
+            "io.raftlog.raft.transport.",
+            "org.apache.ratis.server.RaftServer");
 
     private static final String INDENT = "    ";
 

@@ -74,6 +74,15 @@ class NodeLogEncoderTest {
         assertThat(text).contains("n1@metadata failed", "group metadata is closed");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"org.apache.ratis.server.RaftServer$Division", "io.raftlog.raft.transport.PeerCalls"})
+    void callersOfTheRaftPortCannotFloodTheLog(String logger) {
+        start("text");
+        encode(logger, Level.WARN, "x".repeat(NodeLogEncoder.BURST_BYTES), null, 0);
+
+        assertThat(encode(logger, Level.WARN, "again", null, 0)).contains("dropping WARN");
+    }
+
     private void start(String format) {
         encoder.setContext(context);
         encoder.setFormat(format);

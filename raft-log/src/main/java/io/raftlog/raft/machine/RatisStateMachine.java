@@ -3,6 +3,7 @@ package io.raftlog.raft.machine;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.InapplicableEntryException;
+import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.checkpoint.Checkpointer;
 import io.raftlog.raft.checkpoint.GroupCheckpoints;
@@ -47,6 +48,7 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
+import org.apache.ratis.thirdparty.com.google.common.base.Ascii;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +61,7 @@ import org.slf4j.LoggerFactory;
  */
 public class RatisStateMachine extends BaseStateMachine implements AppendValidator {
     private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
+    private static final int MAX_REASON_LENGTH = 500;
 
     private final ReplicatedStateMachine machine;
     private final FailStop failStop;
@@ -216,7 +219,9 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
                 ProposalRouter.forwarderOf(request.getMessage())
                         .ifPresent(nodeId -> machine.validateForwarded(Bytes.buffer(proposal.command()), nodeId));
             } catch (RuntimeException e) {
-                transaction.setException(e);
+                // Ratis' retry cache keeps the exception for seconds, and its cause or message may hold the command.
+                transaction.setException(new ProposalRejectedException(
+                        Ascii.truncate(String.valueOf(e.getMessage()), MAX_REASON_LENGTH, "...")));
             }
         }
         return transaction;

@@ -30,6 +30,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 record CoalescedHeartbeat(RaftPeerId leader, List<Led> groups) {
     private static final int GROUP_BYTES = 3 * Long.BYTES;
 
+    /** The most groups in one message, so that it counts as a control frame. Each takes 300 bytes of heap. */
+    static final int MAX_GROUPS = 2_048;
+
     /** @param term the term in which the sending node leads the group */
     record Led(RaftGroupId group, long term) {}
 
@@ -51,7 +54,8 @@ record CoalescedHeartbeat(RaftPeerId leader, List<Led> groups) {
         return ByteString.copyFrom(bytes.flip());
     }
 
-    static CoalescedHeartbeat read(ByteString bytes) throws IOException {
+    /** @param sender the node id in the connection's handshake */
+    static CoalescedHeartbeat read(ByteString bytes, int sender) throws IOException {
         ByteBuffer in = bytes.asReadOnlyByteBuffer();
         try {
             int idBytes = in.getInt();
@@ -60,16 +64,17 @@ record CoalescedHeartbeat(RaftPeerId leader, List<Led> groups) {
                         "malformed heartbeat: " + bytes.size() + " bytes, of which " + idBytes + " for an id");
             }
             ByteString id = bytes.substring(Integer.BYTES, Integer.BYTES + idBytes);
-            if (PeerIds.parse(id) == 0) {
-                throw new IOException("malformed heartbeat: " + bytes.size() + " bytes with an invalid peer id");
+            if (PeerIds.parse(id) != sender) {
+                throw new InvalidMessageException(
+                        "a heartbeat of " + bytes.size() + " bytes names another sender than the handshake");
             }
-            RaftPeerId leader = RaftPeerId.valueOf(id);
             in.position(Integer.BYTES + idBytes);
+            RaftMessages.requireIn("the number of groups", in.remaining() / GROUP_BYTES, 0, MAX_GROUPS);
             List<Led> groups = new ArrayList<>(in.remaining() / GROUP_BYTES);
             while (in.hasRemaining()) {
                 groups.add(new Led(RaftGroupId.valueOf(new UUID(in.getLong(), in.getLong())), in.getLong()));
             }
-            return new CoalescedHeartbeat(leader, groups);
+            return new CoalescedHeartbeat(PeerIds.of(sender), groups);
         } catch (BufferUnderflowException e) {
             throw new IOException("malformed heartbeat: " + bytes.size() + " bytes", e);
         }

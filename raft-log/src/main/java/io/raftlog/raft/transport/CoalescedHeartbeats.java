@@ -66,7 +66,12 @@ final class CoalescedHeartbeats {
             if (leadership == null) {
                 sender.notConfirmed();
             } else {
-                rounds.computeIfAbsent(sender.follower(), to -> new Round()).add(sender, leadership);
+                Round round = rounds.computeIfAbsent(sender.follower(), to -> new Round());
+                round.add(sender, leadership);
+                if (round.groups.size() == CoalescedHeartbeat.MAX_GROUPS) {
+                    rounds.remove(sender.follower());
+                    round.send(sender.follower());
+                }
             }
         }
         rounds.forEach((to, round) -> round.send(to));

@@ -27,9 +27,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.thirdparty.com.google.common.util.concurrent.MoreExecutors;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
-import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,9 +41,6 @@ import org.slf4j.LoggerFactory;
  */
 final class PeerCalls implements PeerListener.Handshakes {
     private static final Logger LOG = LoggerFactory.getLogger(PeerCalls.class);
-
-    /** The size of the largest Raft message that has no entries. */
-    private static final int MAX_CONTROL_BYTES = 64 << 10;
 
     private final RaftServer server;
     private final PeerAdmission admission;
@@ -118,27 +113,29 @@ final class PeerCalls implements PeerListener.Handshakes {
         }
     }
 
-    /** See {@link PeerListener.Calls#handle}. */
+    /** See {@link PeerListener.Calls#handle}. A call takes a thread only after it is admitted. */
     CompletableFuture<Frame.Payload> handle(Handshake caller, FrameKind kind, ByteString payload) throws IOException {
         return switch (kind) {
-            case APPEND -> {
-                RaftMessages.checkFieldCount(payload);
-                yield reply(append(caller, parseCopying(AppendEntriesRequestProto.parser(), payload)));
-            }
+            case APPEND -> reply(append(caller, RaftMessages.parseAppend(payload)));
             case READ_INDEX -> {
-                var request = parse(ReadIndexRequestProto.parser(), payload);
+                var request = RaftMessages.parse(ReadIndexRequestProto.parser(), payload);
                 admit(caller, request.getServerRequest());
                 RaftMessages.check(request);
                 yield reply(server.readIndexAsync(request));
             }
-            case VOTE -> runBlocking(() -> vote(caller, parse(RequestVoteRequestProto.parser(), payload)));
-            case START_ELECTION ->
-                runBlocking(() -> {
-                    var request = parse(StartLeaderElectionRequestProto.parser(), payload);
-                    admit(caller, request.getServerRequest());
-                    return server.startLeaderElection(request);
-                });
-            case INSTALL_SNAPSHOT -> reply(install(caller, parse(InstallSnapshotRequestProto.parser(), payload)));
+            case VOTE -> {
+                var request = RaftMessages.parse(RequestVoteRequestProto.parser(), payload);
+                RaftMessages.check(
+                        request, admit(caller, request.getServerRequest()).getCurrentTerm());
+                yield runBlocking(() -> vote(request));
+            }
+            case START_ELECTION -> {
+                var request = RaftMessages.parse(StartLeaderElectionRequestProto.parser(), payload);
+                admit(caller, request.getServerRequest());
+                yield runBlocking(() -> server.startLeaderElection(request));
+            }
+            case INSTALL_SNAPSHOT ->
+                reply(install(caller, RaftMessages.parse(InstallSnapshotRequestProto.parser(), payload)));
             case PROPOSE -> {
                 admission.requireOther(caller);
                 yield proposals.propose(caller.nodeId(), payload).thenApply(Frame.Payload.Bytes::new);
@@ -175,10 +172,7 @@ final class PeerCalls implements PeerListener.Handshakes {
 
     private Frame.Payload confirm(Handshake caller, ByteString payload) throws IOException {
         admission.requireMember(caller);
-        CoalescedHeartbeat heartbeat = CoalescedHeartbeat.read(payload);
-        if (PeerIds.nodeId(heartbeat.leader()) != caller.nodeId()) {
-            throw new InvalidMessageException("it names another sender than the handshake");
-        }
+        CoalescedHeartbeat heartbeat = CoalescedHeartbeat.read(payload, caller.nodeId());
         return new Frame.Payload.Bytes(CoalescedHeartbeat.response(leaders.confirm(heartbeat)));
     }
 
@@ -209,8 +203,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         }
     }
 
-    private RequestVoteReplyProto vote(Handshake caller, RequestVoteRequestProto request) throws IOException {
-        RaftMessages.check(request, admit(caller, request.getServerRequest()).getCurrentTerm());
+    private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
         RequestVoteReplyProto reply = newReplicas.reply(PeerTransport.groupOf(request), server.requestVote(request));
         boolean granted = reply.getServerReply().getSuccess() && !request.getPreVote();
         return granted && !maySend(request) ? refused(reply) : reply;
@@ -242,9 +235,10 @@ final class PeerCalls implements PeerListener.Handshakes {
      */
     private CompletableFuture<InstallSnapshotReplyProto> install(Handshake caller, InstallSnapshotRequestProto request)
             throws IOException {
-        RaftMessages.checkEnvelope(request.getServerRequest(), caller.nodeId(), admission.ownId());
+        admit(caller, request.getServerRequest());
         return installations.add(groupOf(request.getServerRequest()), () -> {
             try {
+                // The group may have begun to close while the request waited.
                 DivisionInfo replica = admit(caller, request.getServerRequest());
                 InstallSnapshotRequestProto reduced = withoutHarmfulConfiguration(request);
                 RaftMessages.check(reduced, replica.getCurrentTerm());
@@ -297,27 +291,5 @@ final class PeerCalls implements PeerListener.Handshakes {
                     }
                 },
                 blockingExecutor);
-    }
-
-    /** Parses a message that has no entries. Nothing is copied: its byte fields alias the payload. */
-    static <T> T parse(Parser<T> parser, ByteString payload) throws IOException {
-        RaftMessages.requireIn("the size of the message", payload.size(), 0, MAX_CONTROL_BYTES);
-        return parse(parser, payload, true);
-    }
-
-    /**
-     * Parses a message and copies each field. Ratis keeps an entry in memory long after its data is on disk: if the
-     * entry shared the payload's array, it would keep all of the data in memory too.
-     */
-    private static <T> T parseCopying(Parser<T> parser, ByteString payload) throws IOException {
-        return parse(parser, payload, false);
-    }
-
-    private static <T> T parse(Parser<T> parser, ByteString payload, boolean shared) throws IOException {
-        CodedInputStream in = payload.newCodedInput();
-        in.enableAliasing(shared);
-        T message = parser.parseFrom(in);
-        in.checkLastTagWas(0);
-        return message;
     }
 }

@@ -2,6 +2,7 @@ package io.raftlog.raft.transport;
 
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
+import io.raftlog.budget.SlotPool;
 import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.thirdparty.com.google.common.base.Ascii;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,6 +65,9 @@ final class PeerListener implements Closeable {
     private static final long ACCEPT_BACKOFF_NANOS = 100_000_000;
     /** Reading from a connection pauses while its unwritten replies exceed this size. */
     private static final long MAX_UNREAD_BYTES = 32 << 10;
+
+    /** The reason of a failure may quote the request, whose lease has ended when the reply is written. */
+    private static final int MAX_REASON_LENGTH = 2_000;
 
     private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
 
@@ -112,11 +117,17 @@ final class PeerListener implements Closeable {
     }
 
     private void accept() {
+        SlotPool slots = budgets.peerConnections();
         while (!closed) {
+            // An evicted connection keeps its thread and its buffers while it waits for memory or for a handler.
+            if (slots.closing() > slots.limit() / 2) {
+                LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
+                continue;
+            }
             try {
                 Socket socket = listener.accept();
                 Runnable close = () -> closeQuietly(socket);
-                Optional<Slot> slot = budgets.peerConnections().admit(socket.getInetAddress(), close);
+                Optional<Slot> slot = slots.admit(socket.getInetAddress(), close);
                 if (slot.isEmpty()) {
                     socket.close();
                     continue;
@@ -221,7 +232,7 @@ final class PeerListener implements Closeable {
     }
 
     private static Frame failed(long call, String reason) {
-        return Frame.ofText(FrameKind.FAILED, call, reason);
+        return Frame.ofText(FrameKind.FAILED, call, Ascii.truncate(reason, MAX_REASON_LENGTH, "..."));
     }
 
     /**

@@ -1,9 +1,13 @@
 package io.raftlog.raft.transport;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
+import io.raftlog.protocol.MessageEntries;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteFailureException;
@@ -16,6 +20,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -42,12 +47,18 @@ final class PeerMethods implements PeerPort {
 
     /** The most calls to one node that may wait to be sent. */
     static final int MAX_QUEUED_CALLS = 4_096;
+    /** The most calls of one method that this node handles at a time. Each takes far more heap than its frame. */
+    static final int MAX_PENDING_CALLS = 2 * MAX_QUEUED_CALLS;
 
-    /** The size of the largest request, which bounds the memory that parsing it takes. */
     private static final int MAX_REQUEST_BYTES = 2 << 20;
+    /** The most list entries in the request of a call. A recovery order has several for each partition. */
+    static final int MAX_ENTRIES = 200_000;
+    /** Larger requests are handled one at a time, because their objects can take 30 times their size. */
+    private static final int SMALL_REQUEST_BYTES = 16 << 10;
 
     private final Peers peers;
     private final PeerAdmission admission;
+    private final Object largeRequestLock = new Object();
     private final ThrottledLog failures = new ThrottledLog(LOG::warn);
     private final Map<String, Calls<?, ?>> calls = new ConcurrentHashMap<>();
     private final Map<String, Streams<?, ?>> streams = new ConcurrentHashMap<>();
@@ -66,7 +77,7 @@ final class PeerMethods implements PeerPort {
     }
 
     @Override
-    public <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> call(
+    public <Q extends Message, R extends Message> CompletableFuture<R> call(
             int nodeId, Method<Q, R> method, Q request, Duration timeout) {
         RaftPeerId node = PeerIds.of(nodeId);
         ByteString name = ByteString.copyFromUtf8(method.name());
@@ -103,9 +114,9 @@ final class PeerMethods implements PeerPort {
     }
 
     @Override
-    public <Q extends MessageLite, R extends MessageLite> Registration serveCalls(
+    public <Q extends Message, R extends Message> Registration serveCalls(
             Method<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
-        calls.put(method.name(), new Calls<>(method, handler));
+        calls.put(method.name(), new Calls<>(method, handler, new Semaphore(MAX_PENDING_CALLS)));
         return () -> calls.remove(method.name());
     }
 
@@ -117,12 +128,21 @@ final class PeerMethods implements PeerPort {
         }
         Calls<?, ?> served = handlerOf(calls, payload.substring(1, nameEnd));
         admit(caller, served.method());
-        return served.handle(payload.substring(nameEnd)).whenComplete((response, failure) -> {
+        return handle(served, payload.substring(nameEnd)).whenComplete((response, failure) -> {
             if (failure != null) {
                 failures.log("the call " + served.method().name() + " of node " + caller.nodeId() + " failed: "
                         + Futures.cause(failure));
             }
         });
+    }
+
+    private CompletableFuture<Frame.Payload> handle(Calls<?, ?> served, ByteString request) throws IOException {
+        if (request.size() <= SMALL_REQUEST_BYTES) {
+            return served.handle(request);
+        }
+        synchronized (largeRequestLock) {
+            return served.handle(request);
+        }
     }
 
     private void admit(Handshake caller, Method<?, ?> method) throws IOException {
@@ -132,7 +152,7 @@ final class PeerMethods implements PeerPort {
     }
 
     @Override
-    public <Q extends MessageLite, R extends MessageLite> Stream<Q, R> open(
+    public <Q extends Message, R extends Message> Stream<Q, R> open(
             int nodeId, Method<Q, R> method, Duration readTimeout) throws IOException {
         RaftPeerId node = PeerIds.of(nodeId);
         FrameSocket socket = FrameSocket.connect(peers.addressOf(node));
@@ -150,7 +170,7 @@ final class PeerMethods implements PeerPort {
     }
 
     @Override
-    public <Q extends MessageLite, R extends MessageLite> Registration serveStreams(
+    public <Q extends Message, R extends Message> Registration serveStreams(
             Method<Q, R> method, StreamHandler<Q, R> handler) {
         var served = new Streams<>(method, handler, ConcurrentHashMap.newKeySet());
         streams.put(method.name(), served);
@@ -185,26 +205,36 @@ final class PeerMethods implements PeerPort {
         return handler;
     }
 
-    private record Calls<Q extends MessageLite, R extends MessageLite>(
-            Method<Q, R> method, Function<Q, CompletableFuture<R>> handler) {
+    private record Calls<Q extends Message, R extends Message>(
+            Method<Q, R> method, Function<Q, CompletableFuture<R>> handler, Semaphore pending) {
         CompletableFuture<Frame.Payload> handle(ByteString bytes) throws IOException {
+            if (bytes.size() > MAX_ENTRIES) {
+                Descriptor type = method.requests().parseFrom(new byte[0]).getDescriptorForType();
+                var in = CodedInputStream.newInstance(bytes.asReadOnlyByteBuffer());
+                RaftMessages.requireIn(
+                        "the number of list entries", MessageEntries.count(in, type, MAX_ENTRIES), 0, MAX_ENTRIES);
+            }
             Q request = parse(method.requests(), bytes, MAX_REQUEST_BYTES);
+            if (!pending.tryAcquire()) {
+                throw new IOException("overloaded: " + MAX_PENDING_CALLS + " calls of this method are pending");
+            }
             // An exception of the handler fails the future.
             return CompletableFuture.completedFuture(request)
                     .thenCompose(handler)
+                    .whenComplete((response, failure) -> pending.release())
                     .thenApply(response -> new Frame.Payload.Bytes(encode(response)));
         }
     }
 
     /** The handler of a method and the streams that it is serving. */
-    private record Streams<Q extends MessageLite, R extends MessageLite>(
+    private record Streams<Q extends Message, R extends Message>(
             Method<Q, R> method, StreamHandler<Q, R> handler, Set<FrameSocket> open) {
         void serve(FrameSocket socket) throws IOException {
             handler.serve(new SocketStream<>(socket, method.requests(), MAX_REQUEST_BYTES, "the caller"));
         }
     }
 
-    private record SocketStream<S extends MessageLite, R>(
+    private record SocketStream<S extends Message, R extends Message>(
             FrameSocket socket, Parser<R> parser, int maxBytes, String peer) implements Stream<S, R> {
         @Override
         public void send(S message) throws IOException {
@@ -233,16 +263,17 @@ final class PeerMethods implements PeerPort {
     }
 
     /** Serializes eagerly, because frames can only serialize messages of the protobuf library shaded into Ratis. */
-    private static ByteString encode(MessageLite message) {
+    private static ByteString encode(Message message) {
         return UnsafeByteOperations.unsafeWrap(message.toByteArray());
     }
 
-    private static <T> T parse(Parser<T> parser, ByteString bytes, int maxBytes) throws IOException {
+    /** Drops unknown fields, because each would take hundreds of bytes of heap. */
+    private static <T extends Message> T parse(Parser<T> parser, ByteString bytes, int maxBytes) throws IOException {
         RaftMessages.requireIn("the size of the message", bytes.size(), 0, maxBytes);
-        return parser.parseFrom(bytes.toByteArray());
+        return DiscardUnknownFieldsParser.wrap(parser).parseFrom(bytes.toByteArray());
     }
 
-    private static <T> T parseUnchecked(Parser<T> parser, ByteString bytes) {
+    private static <T extends Message> T parseUnchecked(Parser<T> parser, ByteString bytes) {
         try {
             return parse(parser, bytes, Frame.MAX_PAYLOAD_BYTES);
         } catch (IOException e) {

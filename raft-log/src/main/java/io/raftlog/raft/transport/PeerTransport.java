@@ -48,7 +48,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
+import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
@@ -383,12 +383,12 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     }
 
     /** Sends a request. An invalid reply fails the call, as if the reply was lost. */
-    private <Q extends MessageLite, R> CompletableFuture<R> call(
+    private <Q extends Message, R extends Message> CompletableFuture<R> call(
             FrameKind kind, RaftRpcRequestProto envelope, Q request, Parser<R> parser, ReplyCheck<Q, R> check) {
         RaftPeerId to = RaftPeerId.valueOf(envelope.getReplyId());
         return peers.call(to, kind, Frame.Payload.of(request)).thenApply(bytes -> {
             try {
-                R reply = PeerCalls.parse(parser, bytes);
+                R reply = RaftMessages.parse(parser, bytes);
                 check.check(request, reply);
                 return reply;
             } catch (IOException e) {

@@ -27,11 +27,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.Descriptors.Descriptor;
 import org.apache.ratis.thirdparty.com.google.protobuf.Descriptors.FieldDescriptor;
+import org.apache.ratis.thirdparty.com.google.protobuf.DiscardUnknownFieldsParser;
+import org.apache.ratis.thirdparty.com.google.protobuf.Message;
+import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 
 /**
- * Checks Raft's requests and replies before Ratis sees them. Ratis trusts its peers: it stores any term and any entry,
- * and fails only when it later increments, applies or reloads them.
+ * Parses and checks Raft's requests and replies before Ratis sees them. Ratis trusts its peers: it stores any term and
+ * any entry, and fails only when it later increments, applies or reloads them.
  *
  * <p>Each method throws {@link InvalidMessageException} for a message that no correct node sends.
  */
@@ -56,37 +59,69 @@ final class RaftMessages {
 
     private static final int UUID_BYTES = 2 * Long.BYTES;
 
-    /** The most protobuf fields in an append. An entry with a command has 10, and one with 10 peers has 73. */
-    private static final int MAX_FIELDS = 128 * RequestEntries.MAX_ENTRIES;
+    /** The size of the largest message that has no entries. */
+    private static final int MAX_CONTROL_BYTES = 64 << 10;
+
+    /** A list element counts as this many fields, because its 2 bytes can take a hundred on the heap. */
+    private static final int ELEMENT_WEIGHT = 16;
+
+    /** The most protobuf fields in an append. An entry with a command counts 25, and one with 10 peers 238. */
+    private static final int MAX_APPEND_FIELDS = 256 * RequestEntries.MAX_ENTRIES;
+
+    private static final int MAX_CONTROL_FIELDS = 2 * ELEMENT_WEIGHT * MAX_PEERS;
 
     private RaftMessages() {}
 
-    /** Limits the objects that parsing an append allocates: 2 bytes on the wire can take 50 on the heap. */
-    static void checkFieldCount(ByteString append) throws IOException {
-        // A field takes at least 2 bytes, so a small message needs no scan.
-        if (append.size() > 2 * MAX_FIELDS) {
-            countFields(append.newCodedInput(), AppendEntriesRequestProto.getDescriptor(), 0);
-        }
+    /** Parses a message that has no entries. Nothing is copied: its byte fields alias the payload. */
+    static <T extends Message> T parse(Parser<T> parser, ByteString payload) throws IOException {
+        requireIn("the size of the message", payload.size(), 0, MAX_CONTROL_BYTES);
+        return parse(parser, payload, MAX_CONTROL_FIELDS, true);
     }
 
-    /** Returns {@code before} plus the number of fields in the message and its nested messages. */
-    private static int countFields(CodedInputStream in, Descriptor type, int before) throws IOException {
-        int count = before;
+    /**
+     * Parses an append and copies each field. Ratis keeps an entry in memory long after its data is on disk: if the
+     * entry shared the payload's array, it would keep all of the data in memory too.
+     */
+    static AppendEntriesRequestProto parseAppend(ByteString payload) throws IOException {
+        return parse(AppendEntriesRequestProto.parser(), payload, MAX_APPEND_FIELDS, false);
+    }
+
+    /** Drops unknown fields, because each would take hundreds of bytes of heap. */
+    private static <T extends Message> T parse(Parser<T> parser, ByteString payload, int maxFields, boolean shared)
+            throws IOException {
+        // A field takes at least 2 bytes, so a small message needs no scan.
+        if (payload.size() > 2 * maxFields / ELEMENT_WEIGHT) {
+            Descriptor type = parser.parseFrom(ByteString.EMPTY).getDescriptorForType();
+            countFields(payload.newCodedInput(), type, maxFields);
+        }
+        CodedInputStream in = payload.newCodedInput();
+        in.enableAliasing(shared);
+        T message = DiscardUnknownFieldsParser.wrap(parser).parseFrom(in);
+        in.checkLastTagWas(0);
+        return message;
+    }
+
+    /** Returns {@code allowed} minus the fields of the message and its nested messages. */
+    private static int countFields(CodedInputStream in, Descriptor type, int allowed) throws IOException {
+        int left = allowed;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             int wireType = WireFormat.getTagWireType(tag);
-            require(++count <= MAX_FIELDS && wireType != WireFormat.WIRETYPE_START_GROUP, "too many fields");
             FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+            left -= field != null && field.isRepeated() ? ELEMENT_WEIGHT : 1;
+            require(left >= 0 && wireType != WireFormat.WIRETYPE_START_GROUP, "too many fields");
+            // No node sends a packed list, and its elements would not be counted.
+            require(field == null || !field.isPackable(), "it has a list of numbers");
             if (field != null
                     && field.getType() == FieldDescriptor.Type.MESSAGE
                     && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
                 int outer = in.pushLimit(in.readRawVarint32());
-                count = countFields(in, field.getMessageType(), count);
+                left = countFields(in, field.getMessageType(), left);
                 in.popLimit(outer);
             } else {
                 in.skipField(tag);
             }
         }
-        return count;
+        return left;
     }
 
     /** Checks that a request names the two ends of its connection, and a group. */
@@ -98,6 +133,14 @@ final class RaftMessages {
 
     static void check(ReadIndexRequestProto readIndex) throws IOException {
         require(readIndex.getClientRequest().hasRead(), "its client request is not a read");
+        // Ratis keeps every peer id that it converts; see PeerIds.parse.
+        RaftRpcRequestProto envelope = readIndex.getServerRequest();
+        RaftRpcRequestProto client = readIndex.getClientRequest().getRpcRequest();
+        require(
+                !client.hasRoutingTable()
+                        && List.of(envelope.getRequestorId(), envelope.getReplyId())
+                                .contains(client.getReplyId()),
+                "its client request names another node");
         try {
             ClientProtoUtils.toRaftClientRequest(readIndex.getClientRequest());
         } catch (RuntimeException e) {

@@ -1,6 +1,7 @@
 package io.raftlog.raft.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.raft.transport.CoalescedHeartbeat.Led;
 import java.io.IOException;
@@ -24,7 +25,9 @@ class CoalescedHeartbeatProperties {
                 .toList();
         var heartbeat = new CoalescedHeartbeat(PeerIds.of(leader), groups);
 
-        assertThat(CoalescedHeartbeat.read(heartbeat.toBytes())).isEqualTo(heartbeat);
+        assertThat(CoalescedHeartbeat.read(heartbeat.toBytes(), leader)).isEqualTo(heartbeat);
+        assertThatThrownBy(() -> CoalescedHeartbeat.read(heartbeat.toBytes(), leader == 1 ? 2 : 1))
+                .hasMessageContaining("another sender");
     }
 
     @Property
@@ -40,7 +43,7 @@ class CoalescedHeartbeatProperties {
     void arbitraryBytesAreDecodedOrRejected(@ForAll @Size(max = 64) byte[] bytes) {
         ByteString hostile = ByteString.copyFrom(bytes);
         try {
-            assertThat(CoalescedHeartbeat.read(hostile).toBytes()).isEqualTo(hostile);
+            assertThat(CoalescedHeartbeat.read(hostile, 1).toBytes()).isEqualTo(hostile);
         } catch (IOException refused) {
             assertThat(refused).hasMessageContaining(bytes.length + " bytes");
         }

@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -98,6 +99,20 @@ class CoalescedHeartbeatsProperties {
                                     && !lost.contains(sender.group)
                                     && !unreachable.contains(sender.follower)));
         }
+    }
+
+    @Example
+    void manyGroupsAreSplitIntoMessagesThatTheFollowerAccepts() {
+        var heartbeats = new CoalescedHeartbeats(this::send);
+        for (int group = 0; group <= 2 * CoalescedHeartbeat.MAX_GROUPS; group++) {
+            senders.add(new Sender(group, 2));
+        }
+        senders.forEach(heartbeats::add);
+
+        heartbeats.send();
+
+        assertThat(recipients).hasSize(3);
+        assertThat(senders).allMatch(sender -> sender.coalesced);
     }
 
     private CompletableFuture<BitSet> send(RaftPeerId to, List<Led> groups) {

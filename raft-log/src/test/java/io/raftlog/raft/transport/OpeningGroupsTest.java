@@ -35,35 +35,35 @@ class OpeningGroupsTest {
     private final PeerCalls calls = FakeServer.calls(server, (group, term, votedFor) -> true, opening, Runnable::run);
 
     @Test
-    void callsForAGroupThatIsBeingOpenedAreRejected() throws Exception {
+    void callsForAGroupThatIsBeingOpenedAreRejectedBeforeTheyTakeAThread() {
         opening.begin(GROUP);
 
         assertThatThrownBy(() -> calls.handle(FakeServer.CALLER, FrameKind.APPEND, append(GROUP)))
                 .isInstanceOf(IOException.class);
-        assertThat(calls.handle(
+        assertThatThrownBy(() -> calls.handle(
                         FakeServer.CALLER,
                         FrameKind.VOTE,
                         RequestVoteRequestProto.newBuilder()
                                 .setServerRequest(to(GROUP))
                                 .build()
                                 .toByteString()))
-                .isCompletedExceptionally();
-        assertThat(calls.handle(
+                .isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> calls.handle(
                         FakeServer.CALLER,
                         FrameKind.START_ELECTION,
                         StartLeaderElectionRequestProto.newBuilder()
                                 .setServerRequest(to(GROUP))
                                 .build()
                                 .toByteString()))
-                .isCompletedExceptionally();
-        assertThat(calls.handle(
+                .isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> calls.handle(
                         FakeServer.CALLER,
                         FrameKind.INSTALL_SNAPSHOT,
                         InstallSnapshotRequestProto.newBuilder()
                                 .setServerRequest(to(GROUP))
                                 .build()
                                 .toByteString()))
-                .isCompletedExceptionally();
+                .isInstanceOf(IOException.class);
         assertThat(forwarded).isEmpty();
     }
 

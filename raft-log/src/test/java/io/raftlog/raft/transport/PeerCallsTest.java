@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,6 +26,9 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
+import org.apache.ratis.proto.RaftProtos.ReadRequestTypeProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -32,6 +36,7 @@ import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.AfterEach;
@@ -174,10 +179,12 @@ class PeerCallsTest {
     @Test
     void aClosingGroupInstallsNoSnapshot() throws Exception {
         RaftGroupId group = RaftGroupId.randomId();
-        closing.add(group);
-
+        Queue<Runnable> tasks = new ArrayDeque<>();
         CompletableFuture<?> refused =
-                installing(Runnable::run).handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, install(group, 1));
+                installing(tasks::add).handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, install(group, 1));
+
+        closing.add(group);
+        tasks.remove().run();
 
         assertThat(refused)
                 .failsWithin(DEADLINE)
@@ -215,6 +222,53 @@ class PeerCallsTest {
         assertThatThrownBy(() -> handle(append(group, 1))).isInstanceOf(ServerNotReadyException.class);
 
         assertThat(appended).isEmpty();
+    }
+
+    @Test
+    void unknownFieldsAreDropped() throws Exception {
+        AppendEntriesRequestProto known = append(RaftGroupId.randomId(), 1);
+        ByteString unknown =
+                UnknownFieldSet.Field.newBuilder().addVarint(1).build().toByteString(999);
+
+        calls.handle(FakeServer.CALLER, FrameKind.APPEND, known.toByteString().concat(unknown));
+
+        assertThat(appended).containsExactly(known);
+    }
+
+    @Test
+    void longListsAreRefusedBeforeTheyAreParsed() {
+        RaftGroupId group = RaftGroupId.randomId();
+        var append = append(group, 1).toBuilder().addAllEntries(nCopies(20_000, LogEntryProto.getDefaultInstance()));
+        var install = InstallSnapshotRequestProto.newBuilder();
+        install.getLastRaftConfigurationLogEntryProtoBuilder()
+                .getConfigurationEntryBuilder()
+                .addAllPeers(nCopies(1_000, RaftPeerProto.getDefaultInstance()));
+        var heartbeat = new CoalescedHeartbeat(
+                FakeServer.LEADER, nCopies(CoalescedHeartbeat.MAX_GROUPS + 1, new CoalescedHeartbeat.Led(group, TERM)));
+
+        assertRefused(FrameKind.APPEND, append.build().toByteString(), "too many fields");
+        assertRefused(FrameKind.INSTALL_SNAPSHOT, install.build().toByteString(), "too many fields");
+        assertRefused(FrameKind.HEARTBEAT, heartbeat.toBytes(), "the number of groups");
+    }
+
+    /** Ratis never forgets a peer id that it has converted. */
+    @Test
+    void aReadIndexRequestNamesNoThirdNode() {
+        RaftGroupId group = RaftGroupId.randomId();
+        var request = ReadIndexRequestProto.newBuilder().setServerRequest(FakeServer.envelope(group));
+        request.getClientRequestBuilder()
+                .setRead(ReadRequestTypeProto.getDefaultInstance())
+                .setRpcRequest(FakeServer.envelope(group)
+                        .setRequestorId(group.toByteString())
+                        .setReplyId(ByteString.copyFromUtf8("n9")));
+
+        assertRefused(FrameKind.READ_INDEX, request.build().toByteString(), "names another node");
+    }
+
+    private void assertRefused(FrameKind kind, ByteString payload, String reason) {
+        assertThatThrownBy(() -> calls.handle(FakeServer.CALLER, kind, payload))
+                .isInstanceOf(InvalidMessageException.class)
+                .hasMessageContaining(reason);
     }
 
     private CompletableFuture<?> handle(AppendEntriesRequestProto append) throws Exception {

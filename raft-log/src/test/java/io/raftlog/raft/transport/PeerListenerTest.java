@@ -168,6 +168,42 @@ class PeerListenerTest {
         assertThat(memory.usedBytes()).isLessThanOrEqualTo(2 * memory.capacity() + MemoryPool.SMALL_BYTES);
     }
 
+    @Test
+    void evictedConnectionsThatKeepTheirThreadsPauseAccepting() throws Exception {
+        var blocked = new CompletableFuture<Void>();
+        opened.add(() -> blocked.complete(null));
+        PeerListener listener = listen((kind, payload) -> {
+            handled.incrementAndGet();
+            blocked.join();
+            return CompletableFuture.completedFuture(zeros(0));
+        });
+        int limit = budgets.peerConnections().limit();
+        int threads = limit + limit / 2 + 1;
+        for (int i = 1; i <= threads; i++) {
+            int calls = i;
+            sendCalls(connect(listener), 1);
+            await().pollInterval(Duration.ofMillis(1)).until(() -> handled.get() == calls);
+        }
+
+        CompletableFuture<ByteString> waiting = node(listener).call(FrameKind.PROBE, zeros(0));
+
+        await().during(Duration.ofMillis(100)).until(() -> handled.get() == threads);
+        blocked.complete(null);
+        assertThat(waiting).succeedsWithin(DEADLINE);
+    }
+
+    @Test
+    void aFailureQuotesLittleOfItsRequest() throws Exception {
+        PeerListener listener = listen((kind, payload) -> {
+            throw new IOException(payload.toStringUtf8());
+        });
+
+        assertThat(node(listener).call(FrameKind.PROBE, LARGE))
+                .failsWithin(DEADLINE)
+                .withThrowableThat()
+                .matches(failure -> failure.toString().length() < 4_000);
+    }
+
     private static Frame.Payload zeros(int bytes) {
         return new Frame.Payload.Bytes(ByteString.copyFrom(new byte[bytes]));
     }

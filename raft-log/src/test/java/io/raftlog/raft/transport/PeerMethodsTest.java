@@ -8,7 +8,10 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.BytesValue;
+import com.google.protobuf.ListValue;
 import com.google.protobuf.StringValue;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.Value;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
@@ -24,6 +27,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -85,6 +89,45 @@ class PeerMethodsTest {
                 .withThrowableThat()
                 .withCauseInstanceOf(RemoteFailureException.class);
         assertThat(echo("valid")).succeedsWithin(DEADLINE);
+    }
+
+    @Test
+    void aRequestLosesItsUnknownFieldsAndHasBoundedLists() {
+        var lists = new PeerPort.Method<>("lists", ListValue.parser(), ListValue.parser());
+        remote.port().serveCalls(lists, CompletableFuture::completedFuture);
+        var unknown = UnknownFieldSet.newBuilder()
+                .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+                .build();
+        var tooLong = ListValue.newBuilder()
+                .addAllValues(Collections.nCopies(PeerMethods.MAX_ENTRIES + 1, Value.getDefaultInstance()))
+                .build();
+
+        assertThat(port.call(
+                        2,
+                        lists,
+                        ListValue.newBuilder().setUnknownFields(unknown).build(),
+                        DEADLINE))
+                .succeedsWithin(DEADLINE)
+                .isEqualTo(ListValue.getDefaultInstance());
+        assertThat(port.call(2, lists, tooLong, DEADLINE))
+                .failsWithin(DEADLINE)
+                .withThrowableThat()
+                .withMessageContaining("the number of list entries");
+    }
+
+    @Test
+    void theCallsThatAMethodHasPendingAreBounded() throws IOException {
+        var methods = (PeerMethods) remote.port();
+        var response = new CompletableFuture<StringValue>();
+        methods.serveCalls(ECHO, request -> response);
+        ByteString call = ByteString.copyFromUtf8("\4echo");
+        for (int i = 0; i < PeerMethods.MAX_PENDING_CALLS; i++) {
+            methods.handleCall(FakeServer.CALLER, call);
+        }
+
+        assertThatThrownBy(() -> methods.handleCall(FakeServer.CALLER, call)).hasMessageContaining("overloaded");
+        response.complete(StringValue.of("done"));
+        assertThat(methods.handleCall(FakeServer.CALLER, call)).isCompleted();
     }
 
     /** The failure detector makes calls, and must keep running while a node accepts connections but is frozen. */

@@ -1,6 +1,6 @@
 package io.raftlog.broker.cluster.recovery;
 
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import java.time.Duration;
@@ -15,7 +15,7 @@ final class PeerResponses {
     private PeerResponses() {}
 
     /** Blocks for at most the timeout, and returns the responses by node id. Nodes whose call fails are left out. */
-    static <Q extends MessageLite, R extends MessageLite> Map<Integer, R> of(
+    static <Q extends Message, R extends Message> Map<Integer, R> of(
             PeerPort port, Collection<RaftMember> nodes, PeerPort.Method<Q, R> method, Q request, Duration timeout) {
         Map<Integer, R> responses = new ConcurrentSkipListMap<>();
         nodes.forEach(port::addNode);

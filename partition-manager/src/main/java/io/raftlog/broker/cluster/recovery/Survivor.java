@@ -1,7 +1,7 @@
 package io.raftlog.broker.cluster.recovery;
 
 import com.google.protobuf.Empty;
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.Message;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
@@ -197,7 +197,7 @@ public final class Survivor implements AutoCloseable {
      * Calls nodes that a caller has named, and returns those that respond. Only known nodes are called, and only at
      * their known addresses, because the port keeps the address and the response can fence this node.
      */
-    private <Q extends MessageLite, R extends MessageLite> Set<Integer> responding(
+    private <Q extends Message, R extends Message> Set<Integer> responding(
             List<Integer> nodeIds, MetadataImage replayed, PeerPort.Method<Q, R> method, Q request) {
         Map<Integer, RaftMember> known = new HashMap<>();
         metadata.members().forEach(node -> known.put(node.nodeId(), node));

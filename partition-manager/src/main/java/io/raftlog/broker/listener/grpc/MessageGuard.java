@@ -16,6 +16,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.runtime.ListEntries;
+import io.raftlog.protocol.MessageEntries;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.raftlog.broker.listener.grpc;
+package io.raftlog.protocol;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
@@ -11,14 +11,14 @@ import java.io.IOException;
  * Counts the objects that parsing a protobuf message would create: elements of repeated fields, and unknown fields. Two
  * bytes on the wire can become a hundred bytes of objects, so the size of a message does not bound its cost.
  */
-final class MessageEntries {
+public final class MessageEntries {
     private MessageEntries() {}
 
     /**
      * @param max counting stops above this number
      * @throws IOException if the bytes are not a message
      */
-    static int count(CodedInputStream in, Descriptor type, int max) throws IOException {
+    public static int count(CodedInputStream in, Descriptor type, int max) throws IOException {
         int entries = 0;
         while (entries <= max && !in.isAtEnd()) {
             int tag = in.readTag();
