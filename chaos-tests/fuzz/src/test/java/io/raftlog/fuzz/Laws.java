@@ -127,6 +127,10 @@ final class Laws implements FailStop, AutoCloseable {
             // parser's exception, and keeps the group as a classic group.
             return;
         }
+        if (message.endsWith("could not complete rebalance because no members rejoined.")) {
+            // Kafka's coordinator logs this while only static members are left. It retries until their sessions expire.
+            return;
+        }
         String trace = ThrowableProxyUtil.asString(event.getThrowableProxy());
         var record = new LogRecord(
                 "",
