@@ -242,11 +242,27 @@ final class PeerCalls implements PeerListener.Handshakes {
                 DivisionInfo replica = admit(caller, request.getServerRequest());
                 InstallSnapshotRequestProto reduced = withoutHarmfulConfiguration(request);
                 RaftMessages.check(reduced, replica.getCurrentTerm());
+                if (reduced.hasLastRaftConfigurationLogEntryProto()) {
+                    requireNoConfigurationToApply(server.getDivision(groupOf(request.getServerRequest())));
+                }
                 return CompletableFuture.completedFuture(server.installSnapshot(reduced));
             } catch (IOException e) {
                 return CompletableFuture.failedFuture(e);
             }
         });
+    }
+
+    /**
+     * Ratis 3.3.0 stores a configuration on the thread that installs a snapshot, and on the one that applies entries.
+     * Both use the same temporary file without a lock, so the installation is refused until the entry is applied. The
+     * leader retries.
+     */
+    private static void requireNoConfigurationToApply(RaftServer.Division replica) throws ServerNotReadyException {
+        long applied = replica.getInfo().getLastAppliedIndex();
+        if (replica.getRaftConf().getLogEntryIndex() > applied
+                && (replica.getInfo().isLeader() || replica.getRaftLog().getLastCommittedIndex() > applied)) {
+            throw new ServerNotReadyException("the replica has not yet applied its own configuration");
+        }
     }
 
     /**

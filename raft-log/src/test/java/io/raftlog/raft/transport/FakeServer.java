@@ -8,6 +8,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -19,6 +20,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.ProtoUtils;
@@ -75,14 +77,21 @@ final class FakeServer {
     /**
      * @param members the configuration of every group
      * @param closing which groups are being closed
+     * @param commitIndex the commit index of every group; none has applied an entry
      */
-    static RaftServer of(RaftConfiguration members, Predicate<RaftGroupId> closing, Installing installing) {
+    static RaftServer of(
+            RaftConfiguration members,
+            Predicate<RaftGroupId> closing,
+            LongSupplier commitIndex,
+            Installing installing) {
         return proxy(RaftServer.class, (proxy, method, args) -> switch (method.getName()) {
             case "getDivision" -> {
                 DivisionInfo info = info(0, false, closing.test((RaftGroupId) args[0]));
-                yield proxy(
-                        RaftServer.Division.class,
-                        (division, called, none) -> called.getName().equals("getInfo") ? info : members);
+                yield proxy(RaftServer.Division.class, (division, called, none) -> switch (called.getName()) {
+                    case "getInfo" -> info;
+                    case "getRaftLog" -> proxy(RaftLog.class, (log, getter, no) -> commitIndex.getAsLong());
+                    default -> members;
+                });
             }
             case "getId" -> ID;
             case "installSnapshot" -> installing.install((InstallSnapshotRequestProto) args[0]);
@@ -121,7 +130,8 @@ final class FakeServer {
     private static DivisionInfo info(long term, boolean candidate, boolean closing) {
         return proxy(DivisionInfo.class, (proxy, method, args) -> switch (method.getName()) {
             case "isFollower" -> !candidate;
-            case "isListener" -> false;
+            case "isListener", "isLeader" -> false;
+            case "getLastAppliedIndex" -> RaftLog.INVALID_LOG_INDEX;
             case "getLeaderId" -> candidate ? null : LEADER;
             case "getCurrentTerm" -> term;
             case "getLifeCycleState" -> closing ? LifeCycle.State.CLOSING : LifeCycle.State.RUNNING;

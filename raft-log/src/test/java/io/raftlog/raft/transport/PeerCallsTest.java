@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -55,6 +56,7 @@ class PeerCallsTest {
     private final Set<RaftGroupId> candidates = ConcurrentHashMap.newKeySet();
     private final Set<RaftGroupId> closing = ConcurrentHashMap.newKeySet();
     private final Set<RaftGroupId> stopping = ConcurrentHashMap.newKeySet();
+    private final AtomicLong commitIndex = new AtomicLong(-1);
     private final CountDownLatch begun = new CountDownLatch(1);
     private final CountDownLatch electionStops = new CountDownLatch(1);
     private final RaftServer server = FakeServer.of(TERM, candidates::contains, closing::contains, this::append);
@@ -193,12 +195,44 @@ class PeerCallsTest {
         assertThat(installed).isEmpty();
     }
 
+    @Test
+    void aSnapshotsConfigurationIsRefusedWhileAnEarlierOneIsBeingApplied() throws Exception {
+        var request = InstallSnapshotRequestProto.parseFrom(install(RaftGroupId.randomId(), 1)).toBuilder();
+        request.getLastRaftConfigurationLogEntryProtoBuilder()
+                .setIndex(5)
+                .getConfigurationEntryBuilder()
+                .addPeers(RaftPeerProto.newBuilder()
+                        .setId(FakeServer.LEADER.toByteString())
+                        .setAddress("127.0.0.1:1"));
+        request.getNotificationBuilder()
+                .getFirstAvailableTermIndexBuilder()
+                .setTerm(TERM)
+                .setIndex(9);
+        ByteString payload = request.build().toByteString();
+        PeerCalls installing = installing(Runnable::run);
+
+        // An uncommitted configuration must not block the snapshot, because it may never be applied.
+        assertThat(installing.handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, payload))
+                .succeedsWithin(DEADLINE);
+        commitIndex.set(0);
+
+        assertThat(installing.handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, payload))
+                .failsWithin(DEADLINE)
+                .withThrowableThat()
+                .withCauseInstanceOf(ServerNotReadyException.class);
+        assertThat(installed).hasSize(1);
+    }
+
     private PeerCalls installing(Executor executor) {
         return FakeServer.calls(
-                FakeServer.of(LogProtoUtils.toRaftConfiguration(CONFIGURATION), closing::contains, request -> {
-                    installed.add(request.getServerRequest().getCallId());
-                    return InstallSnapshotReplyProto.getDefaultInstance();
-                }),
+                FakeServer.of(
+                        LogProtoUtils.toRaftConfiguration(CONFIGURATION),
+                        closing::contains,
+                        commitIndex::get,
+                        request -> {
+                            installed.add(request.getServerRequest().getCallId());
+                            return InstallSnapshotReplyProto.getDefaultInstance();
+                        }),
                 (voting, term, votedFor) -> true,
                 new OpeningGroups(),
                 executor);
