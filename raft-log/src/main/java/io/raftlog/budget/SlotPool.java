@@ -29,6 +29,9 @@ public final class SlotPool {
     private static final Logger LOG = LoggerFactory.getLogger(SlotPool.class);
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    /** How long a first request may take to arrive, unless the pool is flooded with unused slots. */
+    private static final long FIRST_REQUEST_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     /** The owner of the memory of all connections that have never completed a request. */
     private static final Object NEVER_USED = new Object();
 
@@ -112,20 +115,29 @@ public final class SlotPool {
             }
         }
 
-        /** The newest eighth of the slots counts as busy until its first request, which may be on its way. */
-        private boolean isIdle() {
-            return used ? !busy : admissions - admission >= limit / 8;
+        /**
+         * An unused slot counts as busy while its first request may be on its way. That time ends when an eighth of the
+         * pool is newer and unused too. In a flood of complete requests it lasts at least a second.
+         *
+         * @param newerUnused the number of unused slots that were admitted after this one
+         */
+        private boolean isIdle(int newerUnused, long nowNanos) {
+            if (used) {
+                return !busy;
+            }
+            return newerUnused >= limit / 8
+                    || (admissions - admission >= limit / 8 && nowNanos - activeAtNanos >= FIRST_REQUEST_NANOS);
         }
 
-        private boolean goesBefore(Slot other) {
-            boolean unused = !used && isIdle();
-            if (unused != (!other.used && other.isIdle())) {
+        private boolean goesBefore(boolean idle, Slot other, boolean otherIsIdle) {
+            boolean unused = !used && idle;
+            if (unused != (!other.used && otherIsIdle)) {
                 return unused;
             }
             if (ofAddress.slots != other.ofAddress.slots) {
                 return ofAddress.slots > other.ofAddress.slots;
             }
-            return isIdle() != other.isIdle() ? isIdle() : activeAtNanos - other.activeAtNanos < 0;
+            return idle != otherIsIdle ? idle : activeAtNanos - other.activeAtNanos < 0;
         }
     }
 
@@ -171,11 +183,17 @@ public final class SlotPool {
 
     /** @param only restricts the choice to the idle and the unused slots of one address */
     private @Nullable Slot victim(@Nullable Count only) {
+        long nowNanos = nanoTime.getAsLong();
+        int newerUnused = (int) slots.stream().filter(slot -> !slot.used).count();
         Slot victim = null;
+        boolean victimIsIdle = false;
         for (Slot slot : slots) {
+            newerUnused -= slot.used ? 0 : 1;
+            boolean idle = slot.isIdle(newerUnused, nowNanos);
             if ((only == null || (slot.ofAddress == only && !slot.busy))
-                    && (victim == null || slot.goesBefore(victim))) {
+                    && (victim == null || slot.goesBefore(idle, victim, victimIsIdle))) {
                 victim = slot;
+                victimIsIdle = idle;
             }
         }
         return victim;

@@ -10,7 +10,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -18,6 +21,8 @@ import net.jqwik.api.Property;
 class SlotPoolProperties {
     private static final int LIMIT = 16;
     private static final int PER_ADDRESS = 8;
+    private static final int STEP_NANOS = 100_000_000;
+    private static final long SECOND_NANOS = 1_000_000_000;
 
     private static final class Model {
         InetAddress address = InetAddress.getLoopbackAddress();
@@ -37,13 +42,13 @@ class SlotPoolProperties {
         long admissions = 0;
 
         for (int step = 0; step < 300; step++) {
-            now.incrementAndGet();
+            now.addAndGet(1 + random.nextInt(STEP_NANOS));
             int action = open.isEmpty() ? 0 : random.nextInt(10);
             if (action < 4) {
                 var next = new Model();
                 next.address =
                         InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) random.nextInt(1 + random.nextInt(6))});
-                Optional<Model> expected = victim(open, next.address, admissions);
+                Optional<Model> expected = victim(open, next.address, admissions, now.get());
                 boolean refused = expected.isEmpty() && count(open, next.address) == PER_ADDRESS;
                 List<Model> before = new ArrayList<>(open);
 
@@ -74,18 +79,37 @@ class SlotPoolProperties {
         }
     }
 
-    private static Optional<Model> victim(List<Model> open, InetAddress newcomer, long admissions) {
+    private static Optional<Model> victim(List<Model> open, InetAddress newcomer, long admissions, long now) {
+        Predicate<Model> isNew = slot -> unusedAfter(open, slot) < LIMIT / 8
+                && (admissions - slot.admission < LIMIT / 8 || now - slot.activeAt < SECOND_NANOS);
         boolean addressIsFull = count(open, newcomer) == PER_ADDRESS;
         return open.stream()
                 .filter(slot -> addressIsFull ? slot.address.equals(newcomer) && !slot.busy : open.size() == LIMIT)
-                .min(Comparator.<Model, Boolean>comparing(slot -> slot.used || isNew(slot, admissions))
+                .min(Comparator.<Model, Boolean>comparing(slot -> slot.used || isNew.test(slot))
                         .thenComparing(slot -> -count(open, slot.address))
-                        .thenComparing(slot -> slot.busy || (!slot.used && isNew(slot, admissions)))
+                        .thenComparing(slot -> slot.busy || (!slot.used && isNew.test(slot)))
                         .thenComparing(slot -> slot.activeAt));
     }
 
-    private static boolean isNew(Model slot, long admissions) {
-        return admissions - slot.admission < LIMIT / 8;
+    private static long unusedAfter(List<Model> open, Model slot) {
+        return open.stream()
+                .filter(other -> !other.used && other.admission > slot.admission)
+                .count();
+    }
+
+    /** Such as a health probe beside a flood of scrapes. */
+    @Example
+    void aFloodOfCompleteRequestsDoesNotEvictANewcomerOfAnotherAddress() throws UnknownHostException {
+        var pool = new SlotPool("connections", LIMIT, LIMIT, () -> 0);
+        InetAddress flooder = InetAddress.getByAddress(new byte[] {10, 0, 0, 1});
+        var evicted = new AtomicBoolean();
+        pool.admit(InetAddress.getLoopbackAddress(), () -> evicted.set(true));
+
+        for (int i = 0; i < 100 * LIMIT; i++) {
+            pool.admit(flooder, () -> {}).orElseThrow().markActive(true);
+        }
+
+        assertThat(evicted).isFalse();
     }
 
     private static long count(List<Model> open, InetAddress address) {
