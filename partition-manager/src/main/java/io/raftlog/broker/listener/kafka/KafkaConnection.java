@@ -302,7 +302,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     private void tick(ChannelHandlerContext context) {
         tickScheduled = false;
-        order.tick(context.channel().config().isAutoRead() && !frames.isWithinRequest());
+        // A queued request may hold a later batch, which the fence must still refuse.
+        order.tick(context.channel().config().isAutoRead() && !frames.isWithinRequest() && queued.isEmpty());
         expireFences(context);
     }
 
