@@ -362,10 +362,11 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         if (!self.getPeerId().equals(newLeader)) {
             orHalt("end of leadership", machine::leaderLost);
         } else {
-            ClosingLeader.requireOpen(group().info());
             // A new leader's vote for itself must be durable before it appends an entry of its term.
             settleVotes();
             orHalt("election", this::requireElected);
+            // This check comes last, because Ratis also appends the term's first entry when it stops a leader.
+            ClosingLeader.requireOpen(group().info());
         }
     }
 
