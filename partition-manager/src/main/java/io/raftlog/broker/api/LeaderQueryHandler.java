@@ -45,6 +45,9 @@ public final class LeaderQueryHandler implements LeaderQueries {
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(100);
     private static final int MAX_ROUNDS = 10;
 
+    /** With one queue, the queries of a large commit would each wait for the executor in turn, and time out. */
+    private static final int QUEUES = 16;
+
     private final int self;
     private final Supplier<MetadataImage> metadata;
     private final PeerPort port;
@@ -72,15 +75,15 @@ public final class LeaderQueryHandler implements LeaderQueries {
     }
 
     /**
-     * Serves the queries of other nodes while the gate is open. They start one at a time, so that a flood has one task
-     * in the executor's queue.
+     * Serves the queries of other nodes while the gate is open. A flood of them has at most {@link #QUEUES} tasks in
+     * the executor's queue.
      */
     public PeerPort.Registration serve(ServingGate gate) {
         var turns = new KeyedExecutor(executor);
         return port.serveCalls(
                 METHOD,
                 query -> turns.supply(
-                                METHOD,
+                                Math.floorMod(query.getPartition().hashCode(), QUEUES),
                                 () -> gate.refusal()
                                         .map(refusal -> new RequestException(refusal).<TimedOffset>toFuture())
                                         .orElseGet(() -> queryLocally(query)))
