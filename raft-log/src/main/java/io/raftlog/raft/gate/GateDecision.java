@@ -8,6 +8,7 @@ import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.gate.RepairStep.Delete;
 import io.raftlog.raft.gate.RepairStep.Rename;
 import io.raftlog.raft.gate.RepairStep.Truncate;
+import io.raftlog.raft.workaround.StoredMembers;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +57,8 @@ final class GateDecision {
                         .or(this::lostEntries)
                         .or(this::lostHistory)
                         .or(this::ambiguousDamage)
-                        .or(this::changedVotes);
+                        .or(this::changedVotes)
+                        .or(this::conflictingMembers);
     }
 
     /** Returns the term of the replica's last entry, which is a lower bound for its current term. */
@@ -176,6 +178,18 @@ final class GateDecision {
                         && state.votesCrc() != scan.votes().crc())
                 .map(state -> "raft-meta or raft-meta.conf in " + scan.directory() + " has changed since the node was"
                         + " stopped");
+    }
+
+    /**
+     * A leader's notification of a seed stores its configuration, even an uncommitted one. A later leader may append
+     * another one with the same index, which replaces the file only once it is applied.
+     */
+    private Optional<String> conflictingMembers() {
+        return scan.votes()
+                .members()
+                .filter(members -> !superseded())
+                .flatMap(members -> StoredMembers.conflict(members, scan.configurations()))
+                .map(conflict -> "raft-meta.conf in " + scan.directory() + " " + conflict);
     }
 
     private GateVerdict repair() {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * The result of scanning a Raft group's directory: the valid prefix of the log, and the first corruption, if any.
@@ -18,6 +19,7 @@ import java.util.TreeMap;
  * @param segments the non-empty segments in order, up to and including the first damaged one
  * @param last the last valid entry before any damage
  * @param terms the first index of each term, mapped to the term
+ * @param configurations the valid entries that hold a configuration
  * @param damage the first damage; empty if the log is intact
  * @param beyond segment files after the damage
  * @param purged segment files left over from an interrupted purge; the checkpoint includes their entries
@@ -29,6 +31,7 @@ record RaftLogScan(
         List<SegmentScan> segments,
         EntryPosition last,
         NavigableMap<Long, Long> terms,
+        List<LogEntryProto> configurations,
         Optional<LogDamage> damage,
         List<Path> beyond,
         List<Path> purged,
@@ -37,6 +40,7 @@ record RaftLogScan(
     RaftLogScan {
         segments = List.copyOf(segments);
         terms = new TreeMap<>(terms);
+        configurations = List.copyOf(configurations);
         beyond = List.copyOf(beyond);
         purged = List.copyOf(purged);
     }

@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * Scans a Raft group's directory without modifying it.
@@ -30,6 +32,7 @@ final class RaftLogScanner {
     private final List<SegmentScan> segments = new ArrayList<>();
     private final List<Path> purged = new ArrayList<>();
     private final NavigableMap<Long, Long> terms = new TreeMap<>();
+    private final List<LogEntryProto> configurations = new ArrayList<>();
     private EntryPosition last = EntryPosition.NONE;
     private Optional<LogDamage> damage = Optional.empty();
     private boolean emptySegments;
@@ -57,7 +60,7 @@ final class RaftLogScanner {
         var newestFirst = new TreeMap<>(segmentFiles(VoteFiles.current(groupDirectory))).descendingMap();
         for (Map.Entry<SegmentName, Path> segment : newestFirst.entrySet()) {
             var terms = new TreeMap<Long, Long>();
-            EntryPosition last = parse(segment, before(segment.getKey()), EntryCheck.NOTHING, terms)
+            EntryPosition last = parse(segment, before(segment.getKey()), EntryCheck.NOTHING, terms, entry -> {})
                     .last();
             if (!last.isNone() && segment.getKey().first() <= index) {
                 long found = Math.min(last.index(), index);
@@ -77,7 +80,16 @@ final class RaftLogScanner {
             }
         }
         return new RaftLogScan(
-                directory, VoteFiles.read(directory), segments, last, terms, damage, beyond, purged, emptySegments);
+                directory,
+                VoteFiles.read(directory),
+                segments,
+                last,
+                terms,
+                configurations,
+                damage,
+                beyond,
+                purged,
+                emptySegments);
     }
 
     private void add(Map.Entry<SegmentName, Path> segment) throws IOException {
@@ -95,7 +107,7 @@ final class RaftLogScanner {
             segments.add(new SegmentScan(name, file, EntryPosition.NONE, 0, damage));
             return;
         }
-        SegmentScan found = parse(segment, first ? before(name) : last, check, terms);
+        SegmentScan found = parse(segment, first ? before(name) : last, check, terms, configurations::add);
         if (found.last().isNone() && found.damage().isEmpty()) {
             emptySegments = true;
             return;
@@ -115,6 +127,7 @@ final class RaftLogScanner {
         segments.forEach(segment -> purged.add(segment.file()));
         segments.clear();
         terms.clear();
+        configurations.clear();
         last = EntryPosition.NONE;
     }
 
@@ -127,7 +140,8 @@ final class RaftLogScanner {
             Map.Entry<SegmentName, Path> segment,
             EntryPosition before,
             EntryCheck check,
-            NavigableMap<Long, Long> terms)
+            NavigableMap<Long, Long> terms,
+            Consumer<LogEntryProto> configurations)
             throws IOException {
         Path file = segment.getValue();
         if (Files.size(file) > MAX_SEGMENT_BYTES) {
@@ -136,8 +150,11 @@ final class RaftLogScanner {
         }
         var bytes = ByteBuffer.wrap(Files.readAllBytes(file));
         return new SegmentParser(segment.getKey(), file, bytes, before, check, entry -> {
-                    if (terms.isEmpty() || terms.lastEntry().getValue() != entry.term()) {
-                        terms.put(entry.index(), entry.term());
+                    if (terms.isEmpty() || terms.lastEntry().getValue() != entry.getTerm()) {
+                        terms.put(entry.getIndex(), entry.getTerm());
+                    }
+                    if (entry.hasConfigurationEntry()) {
+                        configurations.accept(entry);
                     }
                 })
                 .parse();

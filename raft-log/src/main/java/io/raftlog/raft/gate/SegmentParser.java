@@ -27,7 +27,7 @@ final class SegmentParser {
     private final Path file;
     private final ByteBuffer bytes;
     private final EntryCheck check;
-    private final Consumer<EntryPosition> seen;
+    private final Consumer<LogEntryProto> seen;
     private int position;
     private EntryPosition last;
     private boolean any;
@@ -42,7 +42,7 @@ final class SegmentParser {
             ByteBuffer bytes,
             EntryPosition before,
             EntryCheck check,
-            Consumer<EntryPosition> seen) {
+            Consumer<LogEntryProto> seen) {
         this.name = name;
         this.file = file;
         this.bytes = bytes;
@@ -148,7 +148,7 @@ final class SegmentParser {
         position = end;
         last = id;
         any = true;
-        seen.accept(id);
+        seen.accept(entry);
         return Optional.empty();
     }
 

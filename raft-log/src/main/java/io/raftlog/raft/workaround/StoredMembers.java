@@ -7,7 +7,10 @@ import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
  * Checks a configuration entry that was read from disk. If Ratis cannot load the members of one group, its whole server
@@ -15,6 +18,24 @@ import org.apache.ratis.server.raftlog.LogProtoUtils;
  */
 public final class StoredMembers {
     private StoredMembers() {}
+
+    /**
+     * Returns why Ratis could not load the stored members together with the log's configuration entries; empty if it can.
+     *
+     * @param stored a valid configuration entry, serialized
+     */
+    public static Optional<String> conflict(ByteString stored, List<LogEntryProto> inLog) {
+        try {
+            RaftConfiguration members = LogProtoUtils.toRaftConfiguration(LogEntryProto.parseFrom(stored));
+            return inLog.stream()
+                    .filter(entry -> entry.getIndex() == members.getLogEntryIndex()
+                            && !LogProtoUtils.toRaftConfiguration(entry).equals(members))
+                    .findAny()
+                    .map(entry -> "has other members than entry " + entry.getIndex() + " of the Raft log");
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException(e);
+        }
+    }
 
     /** Returns why Ratis could not load the entry's members; empty if it can, or if the entry has none. */
     public static Optional<String> problemWith(LogEntryProto entry) {

@@ -22,15 +22,22 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the state that the start gate keeps across restarts. */
 class StartGateTest {
@@ -109,6 +116,37 @@ class StartGateTest {
         start();
 
         assertThat(raft).isEmptyDirectory();
+    }
+
+    /** Ratis would fail to start, for all groups of the node. */
+    @ParameterizedTest
+    @CsvSource({"n1, false", "n2, true"})
+    void storedMembersMustAgreeWithTheEntryOfTheirIndex(String storedMember, boolean quarantined) throws IOException {
+        var log = new SyntheticRaftLog(log(), 0, List.of(3));
+        byte[] entries = Arrays.copyOf(
+                Files.readAllBytes(log.files.get(0)), log.places.get(2).to());
+        Files.write(log.files.get(0), entries);
+        Files.write(log.files.get(0), SyntheticRaftLog.framed(configuration("n1")), StandardOpenOption.APPEND);
+        Files.write(log().resolve("current/raft-meta.conf"), configuration(storedMember));
+
+        Optional<DurableMark> admitted = admit(ReplicaHistory.UNKNOWN);
+
+        assertThat(admitted.isEmpty()).isEqualTo(quarantined);
+        if (quarantined) {
+            assertThat(gate.quarantined().get(GROUP)).contains("other members than entry 3");
+        } else {
+            admitted.orElseThrow().close();
+        }
+    }
+
+    private static byte[] configuration(String member) {
+        var entry = LogEntryProto.newBuilder().setTerm(1).setIndex(3);
+        entry.getConfigurationEntryBuilder()
+                .addPeersBuilder()
+                .setId(ByteString.copyFromUtf8(member))
+                .setAddress("127.0.0.1:1")
+                .setStartupRole(RaftPeerRole.FOLLOWER);
+        return entry.build().toByteArray();
     }
 
     @Test
