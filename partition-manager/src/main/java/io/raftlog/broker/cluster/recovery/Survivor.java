@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.recovery;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
@@ -27,11 +28,13 @@ import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaState;
 import io.raftlog.raft.host.GroupRecovery;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
@@ -49,6 +52,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -99,6 +103,11 @@ public final class Survivor implements AutoCloseable {
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(MAX_QUEUED_CALLS),
             DaemonThreads.named("raftlog-recovery-calls"));
+
+    private record Replayed(EntryPosition last, ByteString image) {}
+
+    /** The latest replay, so that a flood of calls does not repeat it. The reference is soft, because it has no budget. */
+    private volatile SoftReference<@Nullable Replayed> latestReplay = new SoftReference<>(null);
 
     private volatile List<StatusNotice> notices = List.of();
 
@@ -153,9 +162,7 @@ public final class Survivor implements AutoCloseable {
         Optional<ReplicaState> own = groups.state(metadataGroup);
         survey.setMetadata(own.map(Survivor::describe).orElseGet(() -> describeNotOpen(metadataGroup)));
         if (own.isPresent()) {
-            survey.setImage(MetadataReplay.replay(
-                    new MetadataSnapshotFile(new LocalDisk(), directory.metadata()),
-                    index -> groups.commandsAfter(metadataGroup, index)));
+            survey.setImage(replay(own.get().last()));
         }
 
         if (request.getSilentCount() > 0) {
@@ -168,6 +175,22 @@ public final class Survivor implements AutoCloseable {
                 .forEach(group -> partitions.add(PartitionId.fromUuid(group)));
         partitions.forEach(id -> survey.addReplicas(describe(id).setPartition(PartitionIds.toProto(id))));
         return survey.build();
+    }
+
+    /** Replays the metadata group's Raft log, unless it still ends with the same entry as for the previous survey. */
+    private ByteString replay(EntryPosition last) throws IOException {
+        Replayed known = latestReplay.get();
+        if (known != null && known.last().equals(last)) {
+            return known.image();
+        }
+        UUID group = metadata.groupId();
+        ByteString image = MetadataReplay.replay(
+                new MetadataSnapshotFile(new LocalDisk(), directory.metadata()),
+                index -> groups.commandsAfter(group, index));
+        if (groups.state(group).map(ReplicaState::last).equals(Optional.of(last))) {
+            latestReplay = new SoftReference<>(new Replayed(last, image));
+        }
+        return image;
     }
 
     private ReplicaSurvey.Builder describe(PartitionId id) {
