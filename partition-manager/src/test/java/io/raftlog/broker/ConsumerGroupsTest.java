@@ -270,12 +270,15 @@ class ConsumerGroupsTest {
         member.commit(TestClient.partition(topic, 1), 1);
 
         GetGroupLagResponse lag = group.call(
-                stub -> stub.getGroupLag(
-                        GetGroupLagRequest.newBuilder().addGroupIds("lags").build()),
+                stub -> stub.getGroupLag(GetGroupLagRequest.newBuilder()
+                        .addGroupIds("lags")
+                        .addGroupIds("lags")
+                        .build()),
                 response -> response.getError().getCode() != 0
                         ? response.getError()
                         : response.getGroups(0).getError());
 
+        assertThat(lag.getGroupsList()).as("a repeated group is reported once").hasSize(1);
         assertThat(lag.getGroups(0).getRecords()).isEqualTo(2);
         assertThat(lag.getGroups(0).getPartitions(0).getRecords()).isZero();
         assertThat(lag.getGroups(0).getPartitions(0).getBehindMs()).isZero();

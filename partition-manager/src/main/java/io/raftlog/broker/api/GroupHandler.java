@@ -210,7 +210,8 @@ public final class GroupHandler {
     public <T> CompletableFuture<List<T>> mapLags(
             GetGroupLagRequest request, Function<GroupLag, CompletableFuture<T>> mapper) {
         CompletableFuture<List<String>> groupIds = request.getGroupIdsCount() > 0
-                ? CompletableFuture.completedFuture(request.getGroupIdsList())
+                ? CompletableFuture.completedFuture(
+                        request.getGroupIdsList().stream().distinct().toList())
                 : list().thenApply(all -> all.getGroupsList().stream()
                         .map(ListedGroup::getGroupId)
                         .toList());
