@@ -100,21 +100,22 @@ public final class NewReplicas {
 
     /** Reads the recorded replicas; empty if the file is missing or damaged. */
     private Optional<Set<PartitionId>> read() throws IOException {
-        Optional<ByteBuffer> content;
         try {
-            content = file.read();
-        } catch (CorruptLogException e) {
+            return file.read().map(NewReplicas::decode);
+        } catch (CorruptLogException | IllegalArgumentException e) {
             LOG.warn(
                     "cannot determine which new replicas were opened before; they vote only after their first entry",
                     e);
             return Optional.empty();
         }
-        return content.map(ids -> {
-            Set<PartitionId> all = new HashSet<>();
-            while (ids.remaining() >= ID_BYTES) {
-                all.add(PartitionId.fromUuid(new UUID(ids.getLong(), ids.getLong())));
-            }
-            return all;
-        });
+    }
+
+    /** @throws IllegalArgumentException if an id is not that of a partition */
+    private static Set<PartitionId> decode(ByteBuffer ids) {
+        Set<PartitionId> all = new HashSet<>();
+        while (ids.remaining() >= ID_BYTES) {
+            all.add(PartitionId.fromUuid(new UUID(ids.getLong(), ids.getLong())));
+        }
+        return all;
     }
 }
