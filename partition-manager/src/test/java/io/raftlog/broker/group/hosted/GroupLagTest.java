@@ -5,17 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GetGroupLagResponse;
 import io.raftlog.protocol.v1.GroupLag;
 import io.raftlog.protocol.v1.PartitionLag;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the lag of a group is never underreported. Each of the three partitions has the records 10 to 19. */
@@ -60,14 +61,16 @@ class GroupLagTest {
 
     @Test
     void theLagOfManyGroupsDoesNotFillTheCoordinatorsQueue() {
-        List<String> ids = Collections.nCopies(10_001, GROUP);
-        join();
+        List<String> ids = IntStream.range(0, 10_001).mapToObj(i -> GROUP + i).toList();
 
         var lags = lags(ids);
         var commit = groups.commit("other", List.of());
 
         assertThat(groups.await(commit)).isEmpty();
-        assertThat(groups.await(lags).getGroupsList()).hasSameSizeAs(ids).noneMatch(GroupLag::hasError);
+        assertThat(groups.await(lags).getGroupsList())
+                .hasSameSizeAs(ids)
+                .extracting(lag -> lag.getError().getCode())
+                .containsOnly(ErrorCode.UNKNOWN_GROUP.id());
     }
 
     @Test
