@@ -67,7 +67,7 @@ final class BackgroundTasks implements AutoCloseable {
         this.readiness = serving.readiness();
         this.logs = logs;
         this.registration = registration(node, storage, consensus, serving);
-        this.registrationTask = new PeriodicTask("registration", registration::attempt);
+        this.registrationTask = node.tasks().create("registration", registration::attempt);
         ReplicaReconciler reconciler = new ReplicaReconciler(
                 nodeId,
                 metadataGroupId,
@@ -77,7 +77,7 @@ final class BackgroundTasks implements AutoCloseable {
                 storage.directory().newReplicas(),
                 consensus.reports()::report);
         node.notices().add(reconciler::notices);
-        this.reconcileTask = new PeriodicTask("reconciler", () -> reconcile(reconciler));
+        this.reconcileTask = node.tasks().create("reconciler", () -> reconcile(reconciler));
         LeaderBalancer balancer = new LeaderBalancer(
                 nodeId,
                 images::latest,
@@ -88,22 +88,23 @@ final class BackgroundTasks implements AutoCloseable {
                         .find(id)
                         .map(LocalPartition::appendNoOp)
                         .orElse(CompletableFuture.completedFuture(null)));
-        this.balancerTask = new PeriodicTask("leader-balancer", () -> {
+        this.balancerTask = node.tasks().create("leader-balancer", () -> {
             balancer.run();
             return config.timing().leaderBalance();
         });
-        this.diskSpaceTask = new PeriodicTask("disk-space", storage.space()::check);
-        this.handoverTask = new PeriodicTask(
-                "refusal-handover",
-                new RefusalHandover(
-                        storage.space()::low,
-                        () -> serving.gate().refusal().isEmpty(),
-                        groups,
-                        transfer,
-                        consensus.liveness()::mayLead)::run);
+        this.diskSpaceTask = node.tasks().create("disk-space", storage.space()::check);
+        this.handoverTask = node.tasks()
+                .create(
+                        "refusal-handover",
+                        new RefusalHandover(
+                                storage.space()::low,
+                                () -> serving.gate().refusal().isEmpty(),
+                                groups,
+                                transfer,
+                                consensus.liveness()::mayLead)::run);
         MetadataVoters voters = new MetadataVoters(
                 nodeId, metadataGroupId, config.foundingNodes(), groups, consensus.reports()::report, transfer);
-        this.votersTask = new PeriodicTask("metadata-voters", () -> voters.run(images.latest()));
+        this.votersTask = node.tasks().create("metadata-voters", () -> voters.run(images.latest()));
         AddressCheck addresses = new AddressCheck(node, consensus, serving);
         CompletableFuture<Void> admitted = registration.outcome();
         node.notices().add(() -> addresses.notices(admitted.isDone()));
@@ -111,18 +112,18 @@ final class BackgroundTasks implements AutoCloseable {
         node.notices()
                 .add(() ->
                         admitted.isDone() ? consensus.majority().lost().stream().toList() : List.of());
-        this.portCheckTask = new PeriodicTask("raft-ports", addresses::checkRaftPorts);
-        this.clientPortCheckTask = new PeriodicTask("client-ports", addresses::checkClientPorts);
-        this.noticeLogTask = new PeriodicTask("notices", new NoticeLog(node.notices()::all)::run);
+        this.portCheckTask = node.tasks().create("raft-ports", addresses::checkRaftPorts);
+        this.clientPortCheckTask = node.tasks().create("client-ports", addresses::checkClientPorts);
+        this.noticeLogTask = node.tasks().create("notices", new NoticeLog(node.notices()::all)::run);
         LevelRaiser raiser = new LevelRaiser(consensus.levels());
-        this.levelTask = new PeriodicTask("cluster-level", () -> {
+        this.levelTask = node.tasks().create("cluster-level", () -> {
             boolean leads = consensus.metadata().leaderId() == nodeId;
             raiser.poll(images.latest(), leads, System.nanoTime())
                     .ifPresent(command -> raise(consensus.reports(), command));
             return LEVEL_CHECK_INTERVAL;
         });
         ReplicaMover mover = new ReplicaMover(nodeId, groups, consensus.reports()::report, transfer);
-        this.moverTask = new PeriodicTask("replica-mover", () -> mover.run(images.latest()));
+        this.moverTask = node.tasks().create("replica-mover", () -> mover.run(images.latest()));
     }
 
     private static Registration registration(NodeContext node, Storage storage, Consensus consensus, Serving serving) {

@@ -166,7 +166,12 @@ public final class Node implements AutoCloseable {
         context.notices().add(coordinator::notices);
         Consensus consensus = Consensus.start(context, storage, coordinator);
         LogMaintenance logs = resources.add(new LogMaintenance(
-                config, context.images(), storage.replicas(), context.clock(), consensus.reports()::report));
+                config,
+                context.images(),
+                storage.replicas(),
+                context.clock(),
+                context.tasks(),
+                consensus.reports()::report));
         storage.state().watchPeers(consensus.liveness()::producerLimit);
         measureHeap(context, consensus, coordinator);
         Recovery recovery = Recovery.start(context, storage, consensus);

@@ -6,6 +6,7 @@ import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.metrics.BudgetMetrics;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.NodeThreads;
+import io.raftlog.broker.runtime.PeriodicTasks;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.budget.HeapShare;
@@ -35,6 +36,7 @@ record NodeContext(
         ClusterClock clock,
         NodeNotices notices,
         NodeThreads threads,
+        PeriodicTasks tasks,
         NodeBudgets budgets,
         CompletableFuture<PeerPort> peerPort,
         Optional<Monitoring> monitoring,
@@ -49,12 +51,15 @@ record NodeContext(
         ClusterClock clock = new ClusterClock(InstantSource.system(), System::nanoTime);
         NodeNotices notices = new NodeNotices();
         notices.add(() -> NodeNotices.clockSkew(config.nodeId(), clock));
+        var tasks = new PeriodicTasks(config.nodeId());
+        notices.add(tasks::notices);
         return new NodeContext(
                 config,
                 images,
                 clock,
                 notices,
                 resources.add(NodeThreads.start()),
+                tasks,
                 budgets,
                 new CompletableFuture<>(),
                 monitoring,

@@ -29,7 +29,7 @@ record Recovery(
         var check = new LostMajorityCheck(nodeId, consensus.metadata(), generation);
         node.notices().addFirst(check::notices);
         node.resources().add(check.serve());
-        var checks = new PeriodicTask("lost-majority", check::run);
+        PeriodicTask checks = node.tasks().create("lost-majority", check::run);
         node.resources().add(checks::interrupt);
         checks.wake();
 
@@ -41,7 +41,9 @@ record Recovery(
                         storage.replicas(),
                         generation));
         node.notices().addFirst(survivor::notices);
-        node.resources().add(new PeriodicTask("recovery-orders", survivor::run)).wake();
+        node.resources()
+                .add(node.tasks().create("recovery-orders", survivor::run))
+                .wake();
 
         var orphans = new OrphanedTransactions(
                 node.images(), storage.replicas(), () -> generation.current() != 0, node.clock());
@@ -50,7 +52,7 @@ record Recovery(
                 new RecoveryCoordinator(nodeId, consensus.metadata(), survivor, generation, node.clock()),
                 check,
                 orphans,
-                node.resources().add(new PeriodicTask("orphaned-transactions", orphans::run)),
+                node.resources().add(node.tasks().create("orphaned-transactions", orphans::run)),
                 CompletableFuture.anyOf(survivor.restart(), generation.fenced()));
     }
 

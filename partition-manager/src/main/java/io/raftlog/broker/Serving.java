@@ -341,7 +341,7 @@ record Serving(
                         .transactionRefusal(storage.replicas(), consensus.liveness()::isFull, partition, producerId));
         TransactionMarkers markers = new TransactionMarkers(
                 node.images(), storage.replicas(), recovery.orphans(), coordinator::endTransaction, commands, clock);
-        PeriodicTask marking = node.resources().add(new PeriodicTask("transactions", markers::pass));
+        PeriodicTask marking = node.resources().add(node.tasks().create("transactions", markers::pass));
         node.images().listenToTransactions(() -> {
             if (!node.images().transactions().ending().isEmpty()) {
                 marking.wake();
@@ -350,7 +350,7 @@ record Serving(
         marking.wake();
         var expiration = new TransactionExpiration(node.config().transactions(), clock, System::nanoTime);
         node.resources()
-                .add(new PeriodicTask("transaction-expiration", () -> {
+                .add(node.tasks().create("transaction-expiration", () -> {
                     if (consensus.metadata().leaderId() == node.config().nodeId()) {
                         expiration.propose(node.images().transactions(), commands);
                     }

@@ -3,7 +3,6 @@ package io.raftlog.broker;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNotes;
-import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.DiskSpaceGuard;
@@ -80,10 +79,10 @@ record Storage(
                         new SeedReceiver(node.peerPort(), SeedSender.PARTITIONS), space::spare, downloads),
                 node.meter());
         node.resources()
-                .add(new PeriodicTask("replica-state", () -> state.update(replicas, System.nanoTime())))
+                .add(node.tasks().create("replica-state", () -> state.update(replicas, System.nanoTime())))
                 .wake();
         node.resources()
-                .add(new PeriodicTask("index-budget", () -> {
+                .add(node.tasks().create("index-budget", () -> {
                     indexes.enforce();
                     return INDEX_BUDGET_INTERVAL;
                 }))

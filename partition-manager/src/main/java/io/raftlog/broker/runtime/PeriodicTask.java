@@ -2,6 +2,7 @@ package io.raftlog.broker.runtime;
 
 import io.raftlog.common.DaemonThreads;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -33,13 +34,27 @@ public final class PeriodicTask implements AutoCloseable {
     private final ScheduledThreadPoolExecutor thread;
     private @Nullable ScheduledFuture<?> next;
 
-    public PeriodicTask(String name, Task task) {
+    /** Confined to the task's thread. */
+    private boolean lastRunFailed;
+
+    private volatile @Nullable Throwable recurringFailure;
+
+    PeriodicTask(String name, Task task) {
         this.name = name;
         this.task = task;
         this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftlog-" + name));
         thread.setRemoveOnCancelPolicy(true);
         // Drop the scheduled run on shutdown, so that close() does not wait for it.
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** Returns the failure of the last run, if the run before it failed too. */
+    Optional<Throwable> recurringFailure() {
+        return Optional.ofNullable(recurringFailure);
     }
 
     /** Schedules a run: immediately, or when the current one has ended. */
@@ -87,10 +102,15 @@ public final class PeriodicTask implements AutoCloseable {
         Duration delay;
         try {
             delay = task.run();
+            lastRunFailed = false;
+            recurringFailure = null;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
+            // The executor would keep an Error in a future that nobody reads, and the task would never run again.
+            recurringFailure = lastRunFailed ? e : null;
+            lastRunFailed = true;
             LOG.error("{} failed; it runs again in {} s", name, FAILURE_BACKOFF.toSeconds(), e);
             delay = FAILURE_BACKOFF;
         }

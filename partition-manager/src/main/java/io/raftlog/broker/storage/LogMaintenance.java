@@ -2,6 +2,7 @@ package io.raftlog.broker.storage;
 
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.runtime.PeriodicTask;
+import io.raftlog.broker.runtime.PeriodicTasks;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.log.Throttle;
 import io.raftlog.log.compaction.LogCleaner;
@@ -54,18 +55,19 @@ public final class LogMaintenance implements AutoCloseable {
             LatestMetadata images,
             OpenReplicas replicas,
             InstantSource clock,
+            PeriodicTasks tasks,
             Consumer<Command> reports) {
         NodeConfig.Maintenance settings = config.maintenance();
         this.replicas = replicas;
         this.retention = new LogRetention(replicas::maintainer, LogPolicies.nodeDefaults(config), clock);
         this.retentionInterval = settings.retentionInterval();
-        this.retentionTask = new PeriodicTask("retention", () -> retain(images.latest()));
+        this.retentionTask = tasks.create("retention", () -> retain(images.latest()));
         CompactionScheduler compactions = new CompactionScheduler(
                 replicas::maintainer,
                 () -> new LogCleaner(COMPACTION_MEMORY_BYTES, new Throttle(settings.compactionBytesPerSecond())),
                 settings.compactionInterval(),
                 clock);
-        this.compactionTask = new PeriodicTask("compaction", () -> compactions.run(images.latest()));
+        this.compactionTask = tasks.create("compaction", () -> compactions.run(images.latest()));
         ReplicaScrubber scrub = new ReplicaScrubber(
                 config.nodeId(),
                 replicas::replicas,
@@ -73,7 +75,7 @@ public final class LogMaintenance implements AutoCloseable {
                 settings.scrubInterval(),
                 new Throttle(SCRUB_BYTES_PER_SECOND),
                 System::nanoTime);
-        this.scrubTask = new PeriodicTask("scrub", () -> scrub.run(images.latest()));
+        this.scrubTask = tasks.create("scrub", () -> scrub.run(images.latest()));
     }
 
     public void start() {
