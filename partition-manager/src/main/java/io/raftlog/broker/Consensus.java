@@ -71,6 +71,7 @@ record Consensus(
         NodeConfig config = node.config();
         LatestMetadata images = node.images();
         UUID metadataGroupId = HostedMetadataGroup.groupIdOf(config.clusterId());
+        storage.directory().requireOwnGroups(metadataGroupId);
         GroupNames.LOG.setMetadataGroup(metadataGroupId);
         images.listen(GroupNames.LOG::update);
         RaftHost host = startRaft(node, storage, metadataGroupId, leadership);

@@ -8,6 +8,7 @@ import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.seed.SeedInstallation;
 import io.raftlog.protocol.ErrorCode;
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -191,6 +193,34 @@ public final class DataDirectory implements AutoCloseable {
             return Optional.of(PartitionId.fromUuid(UUID.fromString(name)));
         } catch (IllegalArgumentException notOurs) {
             return Optional.empty();
+        }
+    }
+
+    /**
+     * Refuses a Raft log that belongs neither to a partition nor to the metadata group, such as the metadata of another
+     * cluster. Ratis would open it, because it takes every directory that is named by a UUID for a group.
+     */
+    public void requireOwnGroups(UUID metadataGroupId) throws NodeStartException {
+        for (Path parent : List.of(raft(), raft().resolve("quarantined"))) {
+            File[] groups = parent.toFile().listFiles(File::isDirectory);
+            for (File group : groups == null ? new File[0] : groups) {
+                if (isForeignGroup(group.getName(), metadataGroupId)) {
+                    throw new NodeStartException(
+                            ErrorCode.WRONG_DATA_DIRECTORY,
+                            group
+                                    + " is named like a Raft group, but is neither a partition nor this cluster's metadata",
+                            "move it out of the data directory");
+                }
+            }
+        }
+    }
+
+    private static boolean isForeignGroup(String name, UUID metadataGroupId) {
+        try {
+            return !UUID.fromString(name).equals(metadataGroupId)
+                    && partitionId(name).isEmpty();
+        } catch (IllegalArgumentException notAGroup) {
+            return false;
         }
     }
 

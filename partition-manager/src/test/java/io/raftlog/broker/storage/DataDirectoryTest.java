@@ -1,6 +1,7 @@
 package io.raftlog.broker.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.raftlog.broker.config.NodeConfig;
@@ -11,10 +12,13 @@ import io.raftlog.protocol.Refusal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DataDirectoryTest {
     @TempDir
@@ -44,6 +48,23 @@ class DataDirectoryTest {
                 .contains("9501")
                 .contains("9777");
         assertThat(refusal(Map.of("node.id", "2")).code()).isEqualTo(ErrorCode.WRONG_DATA_DIRECTORY);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {".", "quarantined"})
+    void aRaftLogOfNoPartitionIsRefusedByName(String place) throws Exception {
+        UUID metadata = new UUID(1, -1);
+        try (DataDirectory directory = DataDirectory.open(config(Map.of()))) {
+            Path parent = directory.raft().resolve(place).normalize();
+            for (Object own : List.of(metadata, new UUID(2, 1), "lost+found")) {
+                Files.createDirectories(parent.resolve(own.toString()));
+            }
+            directory.requireOwnGroups(metadata);
+
+            Path foreign = Files.createDirectory(parent.resolve(new UUID(2, -1).toString()));
+
+            assertThatThrownBy(() -> directory.requireOwnGroups(metadata)).hasMessageContaining(foreign.toString());
+        }
     }
 
     @Test
