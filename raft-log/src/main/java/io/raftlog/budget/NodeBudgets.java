@@ -24,6 +24,9 @@ public record NodeBudgets(
     /** The largest control request that is admitted even if {@link #requests} is exhausted, in bytes. */
     public static final int CONTROL_REQUEST_BYTES = 2 << 10;
 
+    /** The largest response to a client, without the records of a fetch, in bytes. */
+    public static final long MAX_RESPONSE_BYTES = HeapShare.RESPONSES.bytes() * 3 / 2;
+
     /** The largest frame on the Raft port, in bytes. */
     public static final int MAX_PEER_FRAME_BYTES = 20 << 20;
 

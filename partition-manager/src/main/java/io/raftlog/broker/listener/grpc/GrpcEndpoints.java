@@ -19,6 +19,7 @@ import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -232,7 +233,12 @@ final class GrpcEndpoints {
             BiFunction<Caller, Q, CompletableFuture<R>> handler,
             BiFunction<Q, Error, R> errorResponse) {
         var endpoint = new Method<Q, R>(
-                method, requiresReadyNode, permissions, handler, (response, result) -> result.accept(label(response)));
+                method,
+                requiresReadyNode,
+                permissions,
+                (caller, request) -> handler.apply(caller, request)
+                        .thenApply(response -> requireAtMost(NodeBudgets.MAX_RESPONSE_BYTES, response)),
+                (response, result) -> result.accept(label(response)));
         bind(
                 method,
                 caller -> ServerCalls.asyncUnaryCall((request, out) -> respond(
@@ -240,6 +246,36 @@ final class GrpcEndpoints {
                                 .exceptionally(
                                         failure -> errorResponse.apply(request, error(endpoint.name(), failure))),
                         out)));
+    }
+
+    /** Refuses a response before it is serialized. Its parts may be shared, so it can be far larger than its heap. */
+    static <R extends Message> R requireAtMost(long maxBytes, R response) {
+        long bytes = size(response);
+        if (bytes > maxBytes) {
+            throw new RequestException(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "the response would have " + bytes + " bytes, more than " + maxBytes,
+                    "ask for less at a time, or give the node more heap");
+        }
+        return response;
+    }
+
+    /** Protobuf's own count overflows at 2 GiB. The sum of the nested messages then takes its place. */
+    private static long size(Message message) {
+        long nested = 0;
+        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+            if (field.getJavaType() != FieldDescriptor.JavaType.MESSAGE) {
+                continue;
+            }
+            if (field.isRepeated()) {
+                for (Object entry : (List<?>) message.getField(field)) {
+                    nested += size((Message) entry);
+                }
+            } else if (message.hasField(field)) {
+                nested += size((Message) message.getField(field));
+            }
+        }
+        return Math.max(nested, message.getSerializedSize());
     }
 
     /** Sends the response of the current call. If the call has ended by then, the response is not even serialized. */

@@ -3,7 +3,7 @@ package io.raftlog.broker.listener.kafka;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.ReferenceCountUtil;
-import io.raftlog.budget.HeapShare;
+import io.raftlog.budget.NodeBudgets;
 import io.raftlog.log.StoredBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -29,7 +29,7 @@ final class ResponseWriter implements Writable {
     private static final int MAX_COPIED_BYTES = 32 * 1024;
 
     /** The limit on a response, without the records that are sent from their files. It is in direct memory. */
-    private static final long MAX_BYTES = HeapShare.RESPONSES.bytes() * 3 / 2;
+    private static final long MAX_BYTES = NodeBudgets.MAX_RESPONSE_BYTES;
 
     private static final int PART_BYTES = 256;
 

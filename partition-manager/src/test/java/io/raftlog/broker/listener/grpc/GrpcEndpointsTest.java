@@ -1,6 +1,8 @@
 package io.raftlog.broker.listener.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -16,13 +18,18 @@ import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.api.Permissions;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
+import io.raftlog.protocol.v1.DescribeGroupResponse;
+import io.raftlog.protocol.v1.GroupInfo;
+import io.raftlog.protocol.v1.GroupMember;
 import io.raftlog.protocol.v1.GroupsGrpc;
 import io.raftlog.protocol.v1.TransactionsGrpc;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -30,6 +37,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that every gRPC method of the client services goes through {@link Api}. */
 class GrpcEndpointsTest {
@@ -126,6 +135,24 @@ class GrpcEndpointsTest {
                                     .map(method -> method.getBareMethodName() + " " + ErrorCode.LIMIT_EXCEEDED.label())
                                     .toList()));
         }
+    }
+
+    /** Members can share one subscription in memory. The last two sizes overflow protobuf's own count. */
+    @ParameterizedTest
+    @ValueSource(ints = {25, 2_049, 4_097})
+    void aResponseAboveTheLimitIsRefused(int mebibytes) {
+        GroupMember member =
+                GroupMember.newBuilder().setClientId("c".repeat(1 << 20)).build();
+        DescribeGroupResponse response = DescribeGroupResponse.newBuilder()
+                .setGroup(GroupInfo.newBuilder().addAllMembers(Collections.nCopies(mebibytes, member)))
+                .build();
+
+        assertThatThrownBy(() -> GrpcEndpoints.requireAtMost(24 << 20, response))
+                .isInstanceOfSatisfying(
+                        RequestException.class,
+                        refused -> assertThat(refused.code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED));
+        assertThatCode(() -> GrpcEndpoints.requireAtMost((mebibytes + 1L) << 20, response))
+                .doesNotThrowAnyException();
     }
 
     /** Calls a method, and returns its first response or its error status as text. */
