@@ -5,6 +5,7 @@ import com.google.re2j.PatternSyntaxException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.regex.Matcher;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,9 @@ public final class Patterns {
 
     /** The limit on instructions. It also bounds the steps that a match takes for each character of its input. */
     static final int MAX_PROGRAM_SIZE = 5_000;
+
+    /** The limit on patterns that are matched together. Any pattern can replace any other, one member at a time. */
+    private static final int MAX_TOTAL_SIZE = 2 * MAX_PROGRAM_SIZE;
 
     /** RE2/J compiles by recursion. */
     private static final int MAX_NESTING = 100;
@@ -65,6 +69,19 @@ public final class Patterns {
         if (programSize(pattern) > MAX_PROGRAM_SIZE) {
             throw new PatternSyntaxException("it would compile to more than " + MAX_PROGRAM_SIZE
                     + " instructions; use * or + instead of large counts such as {1000}");
+        }
+    }
+
+    /**
+     * Checks the cost of patterns that are compiled and matched together. Each must have passed {@link #check}.
+     *
+     * @throws PatternSyntaxException if they are too expensive; its description says why
+     */
+    public static void checkTotal(Stream<String> patterns) {
+        // A text can be long without any instructions, and reading it takes time too.
+        if (patterns.mapToLong(one -> Math.max(one.length(), programSize(one))).sum() > MAX_TOTAL_SIZE) {
+            throw new PatternSyntaxException("together they would compile to more than " + MAX_TOTAL_SIZE
+                    + " instructions; use fewer or simpler patterns");
         }
     }
 

@@ -28,7 +28,7 @@
 
 - subject: regular expressions
   kafka: compiles any pattern
-  raftlog: returns `INVALID_REGULAR_EXPRESSION` above 4,096 characters or 5,000 instructions, for a pattern that ignores case and is not ASCII, and if `ListTransactions` could take seconds to match it
+  raftlog: returns `INVALID_REGULAR_EXPRESSION` above 4,096 characters or 5,000 instructions, above 10,000 for the distinct patterns of a group, for a pattern that ignores case and is not ASCII, and if `ListTransactions` could take seconds to match it
   reason: a pattern of 23 characters can compile to a billion instructions
 
 # Record batches
@@ -337,7 +337,7 @@
 
 - subject: memory of groups
   kafka: has no limit
-  raftlog: returns `POLICY_VIOLATION` for new groups and members above `group.max.bytes`, which follows the heap, and for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks
+  raftlog: returns `POLICY_VIOLATION` for new groups and members above `group.max.bytes`, which follows the heap, and for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks, where a task counts once for each of its source topics
   reason: members choose the size of their subscriptions and metadata
 
 - subject: "`group.initial.rebalance.delay.ms`, `consumer.assignment.interval.ms`"

@@ -60,8 +60,8 @@ final class GroupCapacity {
     /** An atomic write is one Raft entry. */
     private static final int MAX_WRITE_BYTES = RaftGroupHandle.MAX_COMMAND_BYTES;
 
-    /** An assignment of more tasks could not be stored. */
-    private static final int MAX_STREAMS_TASKS = 100_000;
+    /** Bounds {@link LibraryGroups#taskInputs}, and so the tasks: an assignment of more could not be stored. */
+    private static final int MAX_TASK_INPUTS = 100_000;
 
     /** The backoff after a search without a result is a millisecond for this many groups. */
     private static final int GROUPS_PER_BACKOFF_MS = 50;
@@ -212,12 +212,12 @@ final class GroupCapacity {
 
     /** Throws {@link RequestException} if a streams group would have too many tasks. A member may always leave. */
     void requireRoomForTasks(StreamsGroupHeartbeatRequestData request, MetadataImage image) {
-        long tasks = request.memberEpoch() < 0 ? 0 : libraryGroups.tasks(request, image);
-        if (tasks > MAX_STREAMS_TASKS) {
+        long inputs = request.memberEpoch() < 0 ? 0 : libraryGroups.taskInputs(request, image);
+        if (inputs > MAX_TASK_INPUTS) {
             throw refuse(new Refusal(
                     ErrorCode.LIMIT_EXCEEDED,
-                    "the topology of group \"" + Names.printable(request.groupId()) + "\" has " + tasks
-                            + " tasks, more than " + MAX_STREAMS_TASKS,
+                    "the topology of group \"" + Names.printable(request.groupId()) + "\" has " + inputs
+                            + " inputs (tasks times their source topics), more than " + MAX_TASK_INPUTS,
                     "split the application"));
         }
     }

@@ -14,7 +14,6 @@ import io.raftlog.protocol.v1.ListedGroup;
 import io.raftlog.protocol.v1.MemberProgress;
 import io.raftlog.protocol.v1.Subscription;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -54,6 +53,7 @@ final class GroupDescriber {
     private record LastHeartbeat(long atMs, List<MemberProgress> progress, long idleMs, long progressTimeoutMs) {}
 
     private final GroupCoordinatorShard library;
+    private final LibraryGroups groups;
     private final GroupIndex index;
     private final ShardOffsets offsets;
     private final Supplier<MetadataImage> image;
@@ -69,6 +69,7 @@ final class GroupDescriber {
             Supplier<MetadataImage> image,
             Time time) {
         this.library = library;
+        this.groups = new LibraryGroups(library);
         this.index = index;
         this.offsets = offsets;
         this.image = image;
@@ -114,18 +115,28 @@ final class GroupDescriber {
                 .or(() -> streamsGroup(groupId, committed))
                 .or(() -> classicGroup(groupId, committed))
                 .or(() -> offsetsOnlyGroup(groupId, committed))
-                .orElseThrow(() -> new GroupIdNotFoundException("there is no group " + groupId))
+                .orElseThrow(() -> notFound(groupId))
                 .setGroupId(groupId);
+    }
+
+    /** Throws if {@link #describe} would, without the cost of describing assignments. */
+    void requireExists(String groupId, long committed) {
+        if (groups.stateOfModernGroup(groupId, committed).isEmpty()
+                && findClassic(groupId, committed).isEmpty()
+                && offsetsOnlyGroup(groupId, committed).isEmpty()) {
+            throw notFound(groupId);
+        }
+    }
+
+    private static GroupIdNotFoundException notFound(String groupId) {
+        return new GroupIdNotFoundException("there is no group " + groupId);
     }
 
     /** Whether every member of a consumer group or a streams group has its target assignment. */
     boolean isStable(String groupId) {
-        var group =
-                library.consumerGroupDescribe(List.of(groupId), Long.MAX_VALUE).get(0);
-        Optional<GroupState> state = group.errorCode() == Errors.NONE.code()
-                ? Optional.of(state(group.groupState()))
-                : streamsGroup(groupId, Long.MAX_VALUE).map(GroupInfo.Builder::getState);
-        return state.filter(one -> one == GroupState.GROUP_STATE_STABLE || one == GroupState.GROUP_STATE_EMPTY)
+        return groups.stateOfModernGroup(groupId, Long.MAX_VALUE)
+                .map(GroupDescriber::state)
+                .filter(one -> one == GroupState.GROUP_STATE_STABLE || one == GroupState.GROUP_STATE_EMPTY)
                 .isPresent();
     }
 
@@ -178,12 +189,14 @@ final class GroupDescriber {
         if (group.topology() != null && group.topology().subtopologies() != null) {
             group.topology().subtopologies().forEach(one -> sources.put(one.subtopologyId(), sourceTopics(one)));
         }
-        var subscription = Subscription.newBuilder()
+        // All members share this object.
+        Subscription subscription = Subscription.newBuilder()
                 .addAllTopics(sources.values().stream()
                         .flatMap(List::stream)
                         .distinct()
                         .sorted()
-                        .toList());
+                        .toList())
+                .build();
         Stream<GroupMember> members = group.members().stream()
                 .map(member -> member(member.memberId(), null, member.clientId(), member.clientHost())
                         .setMemberEpoch(member.memberEpoch())
@@ -210,13 +223,14 @@ final class GroupDescriber {
      * subtopology, if that partition exists.
      */
     private List<AssignedTopic> taskPartitions(List<TaskIds> tasks, Map<String, List<String>> sources) {
-        List<TopicPartition> partitions = new ArrayList<>();
+        MetadataImage topics = image.get();
+        Set<PartitionId> partitions = new HashSet<>();
         for (TaskIds ids : tasks) {
             for (String topic : sources.getOrDefault(ids.subtopologyId(), List.of())) {
-                ids.partitions().forEach(partition -> partitions.add(new TopicPartition(topic, partition)));
+                ids.partitions().forEach(task -> topics.partition(topic, task).ifPresent(partitions::add));
             }
         }
-        return existing(partitions);
+        return Assignments.byTopic(partitions, topics);
     }
 
     private Optional<GroupInfo.Builder> classicGroup(String groupId, long committed) {

@@ -386,12 +386,12 @@ final class GroupOperations {
     }
 
     List<Rebalance> history(String groupId, long committed) {
-        describer.describe(groupId, committed);
+        describer.requireExists(groupId, committed);
         return history.history(groupId);
     }
 
     CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> reset(String groupId, List<Offset> targets) {
-        describer.describe(groupId, Long.MAX_VALUE);
+        describer.requireExists(groupId, Long.MAX_VALUE);
         Map<PartitionId, Offset> committed = offsets.of(groupId, targets);
         List<Offset> previous = targets.stream()
                 .map(to -> committed.getOrDefault(to.partition(), Offset.none(to.partition(), to.topic())))
@@ -410,7 +410,7 @@ final class GroupOperations {
     }
 
     PastReset lastReset(String groupId) {
-        describer.describe(groupId, Long.MAX_VALUE);
+        describer.requireExists(groupId, Long.MAX_VALUE);
         return index.note(ResetNotes.key(groupId))
                 .map(ResetNotes::read)
                 .orElseThrow(() -> new RequestException(new Refusal(

@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
@@ -17,6 +18,7 @@ import org.apache.kafka.coordinator.group.classic.ClassicGroup;
 import org.apache.kafka.coordinator.group.classic.ClassicGroupMember;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.Subtopology;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.TopicInfo;
+import org.apache.kafka.coordinator.group.modern.consumer.ConsumerGroup;
 import org.apache.kafka.coordinator.group.streams.StreamsGroup;
 import org.apache.kafka.coordinator.group.streams.StreamsTopology;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +60,18 @@ final class LibraryGroups {
     @Nullable
     Group find(String groupId) {
         return exists(groupId) ? groups.group(groupId) : null;
+    }
+
+    /** The state of a consumer group or a streams group at an offset of the group log. */
+    Optional<String> stateOfModernGroup(String groupId, long committed) {
+        try {
+            Group group = groups.group(groupId, committed);
+            return group instanceof ConsumerGroup || group instanceof StreamsGroup
+                    ? Optional.of(group.stateAsString(committed))
+                    : Optional.empty();
+        } catch (GroupIdNotFoundException absent) {
+            return Optional.empty();
+        }
     }
 
     /** Estimates the heap that a join takes, and remembers it in case the member stays pending. */
@@ -118,15 +132,20 @@ final class LibraryGroups {
         return bytes + (long) topics * RecordCosts.TOPIC_BYTES / 2;
     }
 
-    /** The number of tasks that the library would assign for a heartbeat, given the topics that exist now. */
-    long tasks(StreamsGroupHeartbeatRequestData request, MetadataImage image) {
+    /**
+     * The pairs of a task and one of its source topics after a heartbeat, given the topics that exist now. Describing
+     * the group visits each pair, and so does the library when it lists the partitions of the members' endpoints.
+     */
+    long taskInputs(StreamsGroupHeartbeatRequestData request, MetadataImage image) {
         Optional<StreamsTopology> stored =
                 find(request.groupId()) instanceof StreamsGroup group ? group.topology() : Optional.empty();
         return Stream.concat(
                         stored.stream(),
                         Stream.ofNullable(request.topology()).map(StreamsTopology::fromHeartbeatRequest))
                 .mapToLong(topology -> topology.subtopologies().values().stream()
-                        .mapToLong(subtopology -> tasks(subtopology, image))
+                        .mapToLong(subtopology -> tasks(subtopology, image)
+                                * (subtopology.sourceTopics().size()
+                                        + subtopology.repartitionSourceTopics().size()))
                         .sum())
                 .max()
                 .orElse(0);

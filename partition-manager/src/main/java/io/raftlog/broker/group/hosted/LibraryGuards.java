@@ -1,11 +1,14 @@
 package io.raftlog.broker.group.hosted;
 
+import com.google.re2j.PatternSyntaxException;
+import io.raftlog.broker.runtime.Patterns;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -13,6 +16,7 @@ import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -72,7 +76,28 @@ final class LibraryGuards {
             group.allMembers().forEach(member -> requireUpgradable(group, member));
             requireValidAssignments(group);
         }
+        requireRoomForPattern(request);
         return library.consumerGroupHeartbeat(context, request);
+    }
+
+    /**
+     * The library compiles all patterns of a group at once, and matches them in one task of the thread that all groups
+     * share. Unlimited, they would exhaust the heap or keep other groups waiting for hours.
+     */
+    private void requireRoomForPattern(ConsumerGroupHeartbeatRequestData request) {
+        String pattern = Objects.requireNonNullElse(request.subscribedTopicRegex(), "");
+        if (request.memberEpoch() >= 0
+                && !pattern.isEmpty()
+                && groups.find(request.groupId()) instanceof ConsumerGroup group
+                && group.numSubscribedMembers(pattern) == 0) {
+            try {
+                Patterns.checkTotal(
+                        Stream.concat(Stream.of(pattern), group.subscribedRegularExpressions().keySet().stream()));
+            } catch (PatternSyntaxException e) {
+                throw new InvalidRegularExpression(
+                        "the subscription's pattern does not fit beside the group's others: " + e.getDescription());
+            }
+        }
     }
 
     /** An upgrade to a consumer group reads each member's metadata for the protocol that the group has selected. */

@@ -125,16 +125,40 @@ class GroupMemoryTest extends KafkaGroupRequests {
     }
 
     @Test
+    void theDistinctPatternsOfAGroupShareOneLimit() {
+        String large = "a{1000}b{100}";
+        for (int member = 0; member < 4; member++) {
+            assertThat(heartbeat(subscribing(member, large + member))).isEqualTo(Errors.NONE);
+        }
+
+        assertThat(heartbeat(subscribing(4, large + 4))).isEqualTo(Errors.INVALID_REGULAR_EXPRESSION);
+        assertThat(heartbeat(subscribing(4, large + 0))).isEqualTo(Errors.NONE);
+        assertThat(heartbeat(subscribing(5, large + 4).setGroupId("other"))).isEqualTo(Errors.NONE);
+    }
+
+    private ConsumerGroupHeartbeatRequestData subscribing(int member, String pattern) {
+        return joining(member).setGroupId("patterns").setSubscribedTopicRegex(pattern);
+    }
+
+    @Test
     void aTopologyWithTooManyTasksIsRefused() {
-        assertThat(errorOfTopology(101, 0)).contains("101000 tasks");
+        assertThat(errorOfTopology(101, List.of(TOPIC), 0)).contains("101000 inputs");
+    }
+
+    @Test
+    void aTaskCountsOnceForEachOfItsSourceTopics() {
+        groups.log.createTopic("small", 1);
+
+        assertThat(errorOfTopology(26, List.of(TOPIC, "small", "small", "missing"), 0))
+                .contains("104000 inputs");
     }
 
     @Test
     void aTopologyWhosePartitionCountsTakeTooLongToDeriveIsRefused() {
-        assertThat(errorOfTopology(1_000, 6)).contains("too many source and repartition topics");
+        assertThat(errorOfTopology(1_000, List.of(TOPIC), 6)).contains("too many source and repartition topics");
     }
 
-    private String errorOfTopology(int subtopologies, int sinks) {
+    private String errorOfTopology(int subtopologies, List<String> sources, int sinks) {
         var request = new StreamsGroupHeartbeatRequestData()
                 .setGroupId("streams")
                 .setMemberId("member")
@@ -147,7 +171,7 @@ class GroupMemoryTest extends KafkaGroupRequests {
                         .setSubtopologies(IntStream.range(0, subtopologies)
                                 .mapToObj(id -> new Subtopology()
                                         .setSubtopologyId("" + id)
-                                        .setSourceTopics(List.of(TOPIC))
+                                        .setSourceTopics(sources)
                                         .setRepartitionSinkTopics(Collections.nCopies(sinks, "sink")))
                                 .toList()));
 

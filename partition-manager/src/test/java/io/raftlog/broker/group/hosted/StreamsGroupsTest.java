@@ -70,6 +70,7 @@ class StreamsGroupsTest extends KafkaGroupRequests {
         groups.await(groups.coordinator().delete(GROUP));
 
         assertThat(groups.log.image().records()).isEmpty();
+        assertThat(groups.awaitError(groups.coordinator().history(GROUP))).contains(ErrorCode.UNKNOWN_GROUP);
     }
 
     @Test
