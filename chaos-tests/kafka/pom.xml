@@ -19,6 +19,12 @@
 
   <dependencies>
     <dependency>
+      <!-- This jar comes first, so that Kafka's clients and brokers run without the two classes that a node replaces. -->
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- The MirrorMaker tests start their second cluster from this distribution. -->
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-tools</artifactId>

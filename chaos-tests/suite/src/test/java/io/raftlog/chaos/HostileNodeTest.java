@@ -145,6 +145,14 @@ class HostileNodeTest {
                 .containsOnly(1, 4);
     }
 
+    /** This also shows that a node's class path has the replacements of Kafka's keyed lists first. */
+    @Test
+    void listsOfCollidingKeysAreAnswered() throws IOException {
+        assertThat(node().endure(Attack.COLLIDING_KEYS))
+                .extracting(AbstractResponse::apiKey)
+                .containsOnly(ApiKeys.PRODUCE, ApiKeys.METADATA, ApiKeys.DELETE_GROUPS, ApiKeys.DELETE_TOPICS);
+    }
+
     @Test
     void batchesThatExpandAThousandfoldAreStoredAndSearched() throws IOException {
         List<AbstractResponse> responses = node().endure(Attack.DECOMPRESSION_BOMBS);
@@ -161,6 +169,7 @@ class HostileNodeTest {
                 "PATTERNS",
                 "HUGE_LISTS",
                 "REPEATED_NAMES",
+                "COLLIDING_KEYS",
                 "DECOMPRESSION_BOMBS",
                 "FORGED_BATCHES",
                 "FORGED_LOG_LINES",

@@ -36,6 +36,8 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
@@ -55,6 +57,7 @@ import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitReque
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -75,6 +78,8 @@ public enum Attack {
     HUGE_LISTS(Attack::hugeLists),
     /** Lists that repeat a name with a large answer. */
     REPEATED_NAMES(Attack::repeatedNames),
+    /** Lists whose keys are equal, or have the same hash code, in requests and in their responses. */
+    COLLIDING_KEYS(Attack::collidingKeys),
     /** Small requests that take far more memory than their size: a long group id in each key, and dry runs. */
     AMPLIFIED_REQUESTS(Attack::amplifiedRequests),
     /** Small batches that decompress to the maximum size, in every codec, and concurrent searches by time in them. */
@@ -206,6 +211,30 @@ public enum Attack {
                 .setResources(Collections.nCopies(30_000, topic));
         attacker.request(target.kafka(), 1, metadata(target.topic(), 30_000));
         attacker.request(target.kafka(), CONCURRENCY, KafkaFrames.request(configs, 4));
+    }
+
+    private static void collidingKeys(Target target, Attacker attacker, Random random) throws IOException {
+        // The topics have no name and no partitions. Each is six zeros, which replace an empty list.
+        int topics = 8_000;
+        byte[] empty = KafkaFrames.unframed(new ProduceRequestData().setAcks((short) -1), 3, "hostile");
+        ByteBuffer produce =
+                ByteBuffer.allocate(empty.length + 6 * topics).put(empty).putInt(empty.length - Integer.BYTES, topics);
+        attacker.request(target.kafka(), CONCURRENCY, KafkaFrames.framed(produce.array()));
+
+        // "Aa" and "BB" have the same hash code, and so have all texts of the same number of them.
+        List<String> names = IntStream.range(1 << 12, 1 << 13)
+                .mapToObj(
+                        bits -> Integer.toBinaryString(bits).replace("0", "Aa").replace("1", "BB"))
+                .toList();
+        var metadata = new MetadataRequestData()
+                .setAllowAutoTopicCreation(false)
+                .setTopics(names.stream()
+                        .map(name -> new MetadataRequestTopic().setName(name))
+                        .toList());
+        attacker.request(target.kafka(), CONCURRENCY, KafkaFrames.request(metadata, 4));
+        attacker.request(
+                target.kafka(), 1, KafkaFrames.request(new DeleteGroupsRequestData().setGroupsNames(names), 2));
+        attacker.request(target.kafka(), 1, KafkaFrames.request(new DeleteTopicsRequestData().setTopicNames(names), 5));
     }
 
     private static void amplifiedRequests(Target target, Attacker attacker, Random random) throws IOException {

@@ -1,0 +1,246 @@
+package org.apache.kafka.common.utils;
+
+import java.util.AbstractCollection;
+import java.util.AbstractList;
+import java.util.AbstractSet;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A list of elements with distinct keys. It replaces the class of this name in kafka-clients, which follows it on a
+ * node's class path.
+ *
+ * <p>Every keyed list of Kafka's requests and responses is such a collection. Kafka's own takes cubic time to grow if
+ * keys collide, so a request of 48 kB would occupy a thread for minutes. Its lists are built deep in the generated
+ * parsers and in the coordinator library, where no guard can reach. This one is an array list, and hashes its keys only
+ * if it is searched. A search is linear in the number of keys with the same hash code.
+ *
+ * <p>Not thread-safe, but an unchanging collection may be read by many threads.
+ */
+@SuppressWarnings("UndefinedEquals") // Kafka's messages compare these collections as lists.
+public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection.Element>
+        extends AbstractCollection<E> {
+    /** The links of an element that is in no collection. */
+    public static final int INVALID_INDEX = -2;
+
+    private static final int LINKED = 0;
+
+    /** Up to this size, a search is a scan. */
+    private static final int MAX_SCAN = 8;
+
+    /** An element, whose hash code is that of its key. Its links only say whether it is in a collection. */
+    public interface Element {
+        int prev();
+
+        void setPrev(int link);
+
+        int next();
+
+        void setNext(int link);
+
+        default boolean elementKeysAreEqual(Object other) {
+            return equals(other);
+        }
+    }
+
+    private final List<E> values;
+
+    /** The elements by hash code; null until a search needs it. */
+    private volatile @Nullable Map<Integer, List<E>> index;
+
+    public ImplicitLinkedHashCollection() {
+        this(0);
+    }
+
+    public ImplicitLinkedHashCollection(int expectedSize) {
+        values = new ArrayList<>(expectedSize);
+    }
+
+    public ImplicitLinkedHashCollection(Iterator<E> elements) {
+        this();
+        elements.forEachRemaining(this::mustAdd);
+    }
+
+    /** Whether this collection may take an element, given its key. */
+    boolean admits(E element) {
+        return !contains(element);
+    }
+
+    /** Returns false if the element is null, is in a collection already, or repeats a key that must be distinct. */
+    @Override
+    public final boolean add(@Nullable E element) {
+        if (element == null || element.prev() != INVALID_INDEX || !admits(element)) {
+            return false;
+        }
+        link(element, LINKED);
+        values.add(element);
+        Map<Integer, List<E>> built = index;
+        if (built != null) {
+            addTo(built, element);
+        }
+        return true;
+    }
+
+    public final void mustAdd(E element) {
+        if (!add(element)) {
+            throw new IllegalArgumentException("the collection does not take " + element);
+        }
+    }
+
+    /** Returns the first element with the key of {@code key}, or null. */
+    public final @Nullable E find(@Nullable E key) {
+        return withKey(key).findFirst().orElse(null);
+    }
+
+    @Override
+    public final boolean contains(@Nullable Object key) {
+        return withKey(key).findAny().isPresent();
+    }
+
+    /** Removes {@code key} itself if it is an element, and otherwise the first element with its key. */
+    @Override
+    public final boolean remove(@Nullable Object key) {
+        int position = -1;
+        for (int i = values.size() - 1; key != null && i >= 0; i--) {
+            if (values.get(i) == key) {
+                position = i;
+                break;
+            }
+            position = values.get(i).elementKeysAreEqual(key) ? i : position;
+        }
+        if (position >= 0) {
+            valuesList().remove(position);
+        }
+        return position >= 0;
+    }
+
+    public final void moveToEnd(E element) {
+        if (element.prev() == INVALID_INDEX || !remove(element)) {
+            throw new IllegalArgumentException("the collection does not have " + element);
+        }
+        mustAdd(element);
+    }
+
+    public void sort(Comparator<E> order) {
+        values.sort(order);
+        index = null;
+    }
+
+    @Override
+    public final void clear() {
+        values.clear();
+        index = null;
+    }
+
+    public final void clear(int expectedSize) {
+        clear();
+    }
+
+    @Override
+    public final int size() {
+        return values.size();
+    }
+
+    @Override
+    public final Iterator<E> iterator() {
+        return valuesList().iterator();
+    }
+
+    /** A view that supports removal. Its iterators see the elements that are added meanwhile. */
+    public List<E> valuesList() {
+        return new AbstractList<>() {
+            @Override
+            public E get(int position) {
+                return values.get(position);
+            }
+
+            @Override
+            public E remove(int position) {
+                index = null;
+                link(values.get(position), INVALID_INDEX);
+                return values.remove(position);
+            }
+
+            @Override
+            public int size() {
+                return values.size();
+            }
+        };
+    }
+
+    /** A view that supports addition and removal, and finds elements by key. */
+    public Set<E> valuesSet() {
+        return new AbstractSet<>() {
+            @Override
+            public boolean add(E element) {
+                return ImplicitLinkedHashCollection.this.add(element);
+            }
+
+            @Override
+            public boolean contains(Object key) {
+                return ImplicitLinkedHashCollection.this.contains(key);
+            }
+
+            @Override
+            public boolean remove(Object key) {
+                return ImplicitLinkedHashCollection.this.remove(key);
+            }
+
+            @Override
+            public Iterator<E> iterator() {
+                return valuesList().iterator();
+            }
+
+            @Override
+            public int size() {
+                return values.size();
+            }
+        };
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof ImplicitLinkedHashCollection<?> collection && values.equals(collection.values);
+    }
+
+    @Override
+    public int hashCode() {
+        return values.hashCode();
+    }
+
+    final Stream<E> withKey(@Nullable Object key) {
+        if (key == null) {
+            return Stream.empty();
+        }
+        List<E> candidates = values.size() <= MAX_SCAN ? values : index().getOrDefault(key.hashCode(), List.of());
+        return candidates.stream().filter(element -> element.elementKeysAreEqual(key));
+    }
+
+    private Map<Integer, List<E>> index() {
+        Map<Integer, List<E>> built = index;
+        if (built == null) {
+            built = new HashMap<>();
+            for (E element : values) {
+                addTo(built, element);
+            }
+            index = built;
+        }
+        return built;
+    }
+
+    private static <E> void addTo(Map<Integer, List<E>> index, E element) {
+        index.computeIfAbsent(element.hashCode(), hash -> new ArrayList<>(1)).add(element);
+    }
+
+    private static void link(Element element, int link) {
+        element.setPrev(link);
+        element.setNext(link);
+    }
+}

@@ -1,0 +1,30 @@
+package org.apache.kafka.common.utils;
+
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** An {@link ImplicitLinkedHashCollection} whose keys may repeat. It replaces Kafka's class for the same reason. */
+public class ImplicitLinkedHashMultiCollection<E extends ImplicitLinkedHashCollection.Element>
+        extends ImplicitLinkedHashCollection<E> {
+    public ImplicitLinkedHashMultiCollection() {}
+
+    public ImplicitLinkedHashMultiCollection(int expectedSize) {
+        super(expectedSize);
+    }
+
+    public ImplicitLinkedHashMultiCollection(Iterator<E> elements) {
+        super(elements);
+    }
+
+    @Override
+    final boolean admits(E element) {
+        return true;
+    }
+
+    /** Returns all elements with the key of {@code key}, in the collection's order. */
+    public final List<E> findAll(@Nullable E key) {
+        return withKey(key).collect(Collectors.toList());
+    }
+}
