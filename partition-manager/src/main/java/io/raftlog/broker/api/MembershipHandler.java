@@ -51,7 +51,7 @@ public final class MembershipHandler {
                         MoveReplicasResponse.newBuilder().addAllMoves(moves).build());
     }
 
-    private static List<Move> targets(MoveReplicasRequest request, MetadataImage image) {
+    private List<Move> targets(MoveReplicasRequest request, MetadataImage image) {
         return request.getEvenOut()
                 ? MetadataState.movesToEvenOut(image)
                 : request.getMovesList().stream()
@@ -120,8 +120,8 @@ public final class MembershipHandler {
                         metadata.change(command.apply(before), dryRun).thenApply(after -> started(before, after)));
     }
 
-    private static PartitionId partition(String name, int partition, MetadataImage image) {
-        RegisteredTopic topic = TopicHandler.require(image, name);
+    private PartitionId partition(String name, int partition, MetadataImage image) {
+        RegisteredTopic topic = metadata.requireTopic(name, image);
         RequestException.throwIfPresent(TopicRules.checkPartition(topic, partition));
         return topic.partitionId(partition);
     }

@@ -7,7 +7,6 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.metadata.TopicRules;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
@@ -20,7 +19,6 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -32,7 +30,6 @@ import java.util.concurrent.Executor;
  */
 public final class MetadataHandler {
     private static final int MAX_TOPIC_NAMES = 10_000;
-    private static final int MAX_NAMES_WITH_SUGGESTIONS = 16;
 
     private final String clusterId;
     private final int nodeId;
@@ -75,6 +72,11 @@ public final class MetadataHandler {
     /** See {@link MetadataAccess#topic(String)}. */
     public CompletableFuture<RegisteredTopic> topic(String name) {
         return metadata.topic(name);
+    }
+
+    /** See {@link MetadataAccess#requireTopic}. */
+    public RegisteredTopic requireTopic(String name, MetadataImage image) {
+        return metadata.requireTopic(name, image);
     }
 
     /** The leader of the metadata group; 0 if unknown. */
@@ -125,15 +127,12 @@ public final class MetadataHandler {
                 response.addAwaitedNodes(node(founder.nodeId(), founder.address()));
             }
         }
-        // A suggestion compares the name with all topics, so only a short request gets any.
-        Set<String> suggestions =
-                names.size() <= MAX_NAMES_WITH_SUGGESTIONS ? image.topics().keySet() : Set.of();
         for (String name : names.isEmpty() ? image.topics().keySet() : new LinkedHashSet<>(names)) {
             response.addTopics(image.topic(name)
                     .map(topic -> describe(image, topic))
                     .orElseGet(() -> TopicInfo.newBuilder()
                             .setName(name)
-                            .setError(Protos.error(TopicRules.unknownTopic(name, suggestions)))
+                            .setError(Protos.error(metadata.unknownTopic(name, image)))
                             .build()));
         }
         return response.build();

@@ -157,7 +157,7 @@ public final class TopicCreation {
             @Nullable List<List<Integer>> assignments,
             boolean dryRun,
             Supplier<Optional<Duration>> leaderWait) {
-        RegisteredTopic topic = TopicHandler.require(image, name);
+        RegisteredTopic topic = metadata.requireTopic(name, image);
         int before = topic.partitions().size();
         if (count <= before) {
             throw new RequestException(

@@ -128,20 +128,12 @@ public final class TopicHandler {
                     assignments);
             return metadata.change(command, request.getDryRun()).thenApply(image -> {
                 RegisteredTopic altered = image.topic(topic.id())
-                        .orElseThrow(() -> new RequestException(TopicRules.unknownTopic(
-                                topic.name(), image.topics().keySet())));
+                        .orElseThrow(() -> new RequestException(metadata.unknownTopic(topic.name(), image)));
                 return AlterTopicResponse.newBuilder()
                         .setTopic(describer.describe(image, altered))
                         .build();
             });
         });
-    }
-
-    /** Finds a topic in an image, or throws UNKNOWN_TOPIC. */
-    static RegisteredTopic require(MetadataImage image, String name) {
-        return image.topic(name)
-                .orElseThrow(() -> new RequestException(
-                        TopicRules.unknownTopic(name, image.topics().keySet())));
     }
 
     /** Returns the deleted topic. Each node deletes the records as soon as it sees the change. */
@@ -150,7 +142,7 @@ public final class TopicHandler {
         // The barrier is not a shared one, which would be delayed.
         return metadata.topic(name)
                 .thenCompose(known -> metadata.change(Commands.barrier()))
-                .thenCompose(image -> delete(require(image, name), dryRun));
+                .thenCompose(image -> delete(metadata.requireTopic(name, image), dryRun));
     }
 
     /**

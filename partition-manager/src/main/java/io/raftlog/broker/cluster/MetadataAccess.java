@@ -18,9 +18,11 @@ import io.raftlog.raft.ProposalRejectedException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
@@ -34,6 +36,11 @@ public final class MetadataAccess {
     private static final Duration BARRIER_INTERVAL = Duration.ofMillis(200);
     private static final String HEALTH_HINT = "see which nodes run: raftlog cluster health";
 
+    /** A search for similar names takes up to a millisecond, and one request may have thousands of unknown names. */
+    private static final int MAX_SUGGESTIONS_PER_SECOND = 32;
+
+    private final Semaphore suggestions = new Semaphore(MAX_SUGGESTIONS_PER_SECOND);
+    private final RequestTimer timer;
     private final MetadataGroup group;
     private final LatestMetadata images;
     private final Duration timeout;
@@ -45,6 +52,7 @@ public final class MetadataAccess {
     public MetadataAccess(
             MetadataGroup group, LatestMetadata images, Duration timeout, RequestTimer timer, Executor executor) {
         this.group = group;
+        this.timer = timer;
         this.images = images;
         this.timeout = timeout;
         this.executor = executor;
@@ -103,10 +111,21 @@ public final class MetadataAccess {
      * is reported as unknown.
      */
     public CompletableFuture<RegisteredTopic> topic(String name) {
-        return topic(
-                "topic \"" + name + "\"",
-                image -> image.topic(name),
-                image -> TopicRules.unknownTopic(name, image.topics().keySet()));
+        return topic("topic \"" + name + "\"", image -> image.topic(name), image -> unknownTopic(name, image));
+    }
+
+    /** Finds a topic in an image, or throws UNKNOWN_TOPIC. */
+    public RegisteredTopic requireTopic(String name, MetadataImage image) {
+        return image.topic(name).orElseThrow(() -> new RequestException(unknownTopic(name, image)));
+    }
+
+    /** The refusal for a topic that an image lacks. It suggests similar names, except in a flood of unknown ones. */
+    public Refusal unknownTopic(String name, MetadataImage image) {
+        if (!suggestions.tryAcquire()) {
+            return TopicRules.unknownTopic(name, Set.of());
+        }
+        timer.after(Duration.ofSeconds(1), suggestions::release);
+        return TopicRules.unknownTopic(name, image.topics().keySet());
     }
 
     /** Finds a topic by id, in the same way as {@link #topic(String)}. */

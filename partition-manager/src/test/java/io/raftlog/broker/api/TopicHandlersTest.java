@@ -67,6 +67,21 @@ class TopicHandlersTest {
     }
 
     @Test
+    void aFloodOfUnknownNamesGetsFewSuggestionsAndLaterTyposGetThemAgain() {
+        node.topic("orders", 1);
+
+        assertThat(IntStream.range(0, 1_000).mapToObj(i -> hintFor("ordres")))
+                .filteredOn(hint -> hint.contains("did you mean orders"))
+                .hasSizeBetween(1, 100);
+        node.runTimers();
+        assertThat(hintFor("ordres")).contains("did you mean orders");
+    }
+
+    private String hintFor(String name) {
+        return node.metadata.unknownTopic(name, node.images.latest()).hint();
+    }
+
+    @Test
     void aDryRunDescribesTheResultAndChangesNothing() {
         TopicInfo described = create("orders", true).join();
 

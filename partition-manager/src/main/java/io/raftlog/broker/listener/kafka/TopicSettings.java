@@ -4,7 +4,6 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicConfigs;
-import io.raftlog.metadata.TopicRules;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import java.util.ArrayList;
@@ -95,19 +94,16 @@ final class TopicSettings implements ConfigResources {
                 backend.handlers().topics().alter(topicChange(name, change, validateOnly, current), List.of()));
     }
 
-    private static AlterTopicRequest topicChange(
-            String name, ConfigChange change, boolean validateOnly, MetadataImage image) {
+    private AlterTopicRequest topicChange(String name, ConfigChange change, boolean validateOnly, MetadataImage image) {
         Optional<RegisteredTopic> topic = image.topic(name);
         Map<String, String> before = topic.isPresent() ? topic.get().configs() : Map.of();
         ConfigChange.Delta delta = change.delta(before, DEFINITIONS);
         if (topic.isEmpty()) {
             RequestException.throwIfPresent(Names.check("topic name", name));
-            throw new RequestException(TopicConfigs.check(delta.set(), 1)
-                    .orElseGet(
-                            () -> TopicRules.unknownTopic(name, image.topics().keySet())));
+            RequestException.throwIfPresent(TopicConfigs.check(delta.set(), 1));
         }
         return AlterTopicRequest.newBuilder()
-                .setName(name)
+                .setName(backend.metadata().requireTopic(name, image).name())
                 .putAllSetConfigs(delta.set())
                 .addAllUnsetConfigs(delta.unset())
                 .setDryRun(validateOnly)
