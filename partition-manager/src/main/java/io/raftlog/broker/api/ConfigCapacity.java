@@ -5,10 +5,15 @@ import io.raftlog.budget.HeapShare;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.protocol.ErrorCode;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * Bounds the settings of all topics and groups, which every node keeps in its heap. A value may have 32 KiB, so the
  * limits on the number of topics and groups do not bound them. Deleting settings or topics frees the space.
+ *
+ * <p>Thread-safe.
  */
 public final class ConfigCapacity {
     static final long MAX_CHARACTERS = HeapShare.CONFIGS.bytes() / Character.BYTES;
@@ -19,22 +24,38 @@ public final class ConfigCapacity {
     /** Concurrent changes of different keys do not see each other, so each could otherwise add a long value. */
     private static final int ORDINARY_VALUE_CHARACTERS = 32;
 
-    private ConfigCapacity() {}
+    /** The characters that the changes in flight add. The image does not have them yet. */
+    private final AtomicLong inFlight = new AtomicLong();
 
-    /** Throws {@link RequestException} if the settings of a topic or group would grow beyond the cluster's limit. */
-    static void require(MetadataImage image, String name, Map<String, String> before, Map<String, String> after) {
+    /**
+     * Starts a change of the settings of a topic or group.
+     *
+     * @param change completes when this node's image has the change
+     * @throws RequestException if the settings would grow beyond the cluster's limit; the change is then not started
+     */
+    <T> CompletableFuture<T> admit(
+            MetadataImage image,
+            String name,
+            Map<String, String> before,
+            Map<String, String> after,
+            Supplier<CompletableFuture<T>> change) {
         long size = size(name, after);
+        long added = size - size(name, before);
         boolean ordinary = size <= ORDINARY_CHARACTERS
                 && after.values().stream().allMatch(value -> value.length() <= ORDINARY_VALUE_CHARACTERS);
-        if (ordinary || size <= size(name, before)) {
-            return;
+        if (ordinary || added <= 0) {
+            return change.get();
         }
-        if (size(image) + size - size(name, before) > MAX_CHARACTERS) {
+        if (inFlight.addAndGet(added) + size(image) > MAX_CHARACTERS) {
+            inFlight.addAndGet(-added);
             throw new RequestException(
                     ErrorCode.LIMIT_EXCEEDED,
                     "the settings of all topics and groups would exceed " + MAX_CHARACTERS + " characters",
                     "use shorter values, or remove long settings that are unused: raftlog topic describe TOPIC");
         }
+        return CompletableFuture.completedFuture(change)
+                .thenCompose(Supplier::get)
+                .whenComplete((result, failure) -> inFlight.addAndGet(-added));
     }
 
     /** An upper bound of the heap that the text of all settings takes. */

@@ -11,6 +11,7 @@ import io.raftlog.broker.transaction.TransactionCoordinator;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -74,6 +75,7 @@ public final class GroupHandler {
     private final int nodeId;
     private final GroupCoordinator coordinator;
     private final MetadataAccess metadata;
+    private final ConfigCapacity capacity = new ConfigCapacity();
     private final GroupSettings settings;
     private final GroupOffsetHandler offsets;
     private final GroupLagHandler lags;
@@ -279,11 +281,14 @@ public final class GroupHandler {
         after.keySet().removeAll(unset);
         after.putAll(set);
         RequestException.throwIfPresent(settings.check(after));
-        ConfigCapacity.require(image, groupId, image.groupConfigs().of(groupId), after);
-        return validateOnly
-                ? CompletableFuture.completedFuture(image)
-                : metadata.change(Commands.alterGroupConfigs(
-                        groupId, set, unset, settings.limits().groups()));
+        Command change = Commands.alterGroupConfigs(
+                groupId, set, unset, settings.limits().groups());
+        return capacity.admit(
+                metadata.image(),
+                groupId,
+                image.groupConfigs().of(groupId),
+                after,
+                () -> validateOnly ? CompletableFuture.completedFuture(image) : metadata.change(change));
     }
 
     private <T> CompletableFuture<T> atCoordinator(String groupId, Supplier<CompletableFuture<T>> operation) {

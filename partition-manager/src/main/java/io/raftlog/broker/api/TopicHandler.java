@@ -35,6 +35,7 @@ public final class TopicHandler {
     private final MetadataAccess metadata;
     private final MetadataHandler describer;
     private final InstantSource clock;
+    private final ConfigCapacity capacity = new ConfigCapacity();
     /** The creations that this node has proposed and not applied yet, by topic name. */
     private final Map<String, CompletableFuture<MetadataImage>> inFlight = new ConcurrentHashMap<>();
 
@@ -49,7 +50,6 @@ public final class TopicHandler {
     /** @param assignments the nodes of each partition, the preferred leader first; empty to let the cluster choose */
     public CompletableFuture<CreateTopicResponse> create(
             Caller caller, CreateTopicRequest request, List<List<Integer>> assignments) {
-        ConfigCapacity.require(metadata.image(), request.getName(), Map.of(), request.getConfigsMap());
         UUID id = PartitionId.toTopicId(UUID.randomUUID());
         Command command = Commands.createTopic(
                 id,
@@ -62,9 +62,14 @@ public final class TopicHandler {
         var creator = new TopicCreator(
                 Objects.hash(caller.principal(), caller.address()),
                 caller.connection().hashCode());
-        CompletableFuture<MetadataImage> created = request.getDryRun()
-                ? metadata.change(command, /* dryRun= */ true)
-                : createInTurn(request.getName(), Commands.createdBy(creator, command));
+        CompletableFuture<MetadataImage> created = capacity.admit(
+                metadata.image(),
+                request.getName(),
+                Map.of(),
+                request.getConfigsMap(),
+                () -> request.getDryRun()
+                        ? metadata.change(command, /* dryRun= */ true)
+                        : createInTurn(request.getName(), Commands.createdBy(creator, command)));
         return created.thenApply(image -> {
             RegisteredTopic topic = image.topic(id)
                     .orElseThrow(() -> new RequestException(
@@ -118,7 +123,6 @@ public final class TopicHandler {
             Map<String, String> after = new HashMap<>(topic.configs());
             request.getUnsetConfigsList().forEach(after::remove);
             after.putAll(request.getSetConfigsMap());
-            ConfigCapacity.require(metadata.image(), topic.name(), topic.configs(), after);
             Command command = Commands.alterTopic(
                     topic.id(),
                     request.getSetConfigsMap(),
@@ -126,7 +130,13 @@ public final class TopicHandler {
                     request.getPartitions(),
                     request.getAcceptKeyOrderBreak(),
                     assignments);
-            return metadata.change(command, request.getDryRun()).thenApply(image -> {
+            CompletableFuture<MetadataImage> changed = capacity.admit(
+                    metadata.image(),
+                    topic.name(),
+                    topic.configs(),
+                    after,
+                    () -> metadata.change(command, request.getDryRun()));
+            return changed.thenApply(image -> {
                 RegisteredTopic altered = image.topic(topic.id())
                         .orElseThrow(() -> new RequestException(metadata.unknownTopic(topic.name(), image)));
                 return AlterTopicResponse.newBuilder()
