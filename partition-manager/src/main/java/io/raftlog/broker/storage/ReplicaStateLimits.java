@@ -83,7 +83,7 @@ public final class ReplicaStateLimits {
         return ownProducerLimit;
     }
 
-    /** The partitions whose replica here refuses the transactions of new producers, or all transactions. */
+    /** The partitions whose transactions a node without a replica must refuse. */
     public Set<PartitionId> fullPartitions() {
         return fullPartitions;
     }
@@ -134,6 +134,14 @@ public final class ReplicaStateLimits {
         return Optional.empty();
     }
 
+    /**
+     * Whether nodes without a replica must refuse a partition's transactions. They would refuse known producers too, so
+     * there is a margin. Batches stop at the limit, and only markers can use up the margin.
+     */
+    boolean isFull(int producers, IntSupplier aborted) {
+        return transactionRefusal(producers - producerLimit / 8, aborted).isPresent();
+    }
+
     /** Recomputes the limits, and expires idle producers. Returns the delay until the next call. */
     public Duration update(OpenReplicas open, long nowNanos) {
         Collection<PartitionReplica> replicas = open.replicas();
@@ -141,8 +149,7 @@ public final class ReplicaStateLimits {
                 replicas.stream().mapToInt(PartitionReplica::producerCount).toArray());
         countAborted(replicas.stream().mapToInt(PartitionReplica::abortedCount).toArray());
         fullPartitions = replicas.stream()
-                .filter(replica -> transactionRefusal(replica.producerCount(), replica::abortedCount)
-                        .isPresent())
+                .filter(replica -> isFull(replica.producerCount(), replica::abortedCount))
                 .map(PartitionReplica::id)
                 .collect(Collectors.toUnmodifiableSet());
         // The other half of the share is for the indexes.

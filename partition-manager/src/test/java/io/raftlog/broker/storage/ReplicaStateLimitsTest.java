@@ -75,6 +75,14 @@ class ReplicaStateLimitsTest {
         assertThat(node.transactionRefusal(0, () -> 10)).isEmpty();
     }
 
+    @Test
+    void batchesAloneDoNotMakeOtherNodesRefuseKnownProducers() {
+        ReplicaStateLimits node = node(HeapShare.MIN_HEAP);
+
+        assertThat(node.isFull(node.producerLimit(), () -> 0)).isFalse();
+        assertThat(node.isFull(node.producerLimit() * 5 / 4, () -> 0)).isTrue();
+    }
+
     private static ReplicaStateLimits node(long heap) {
         return new ReplicaStateLimits(MAX_PER_PARTITION, Duration.ofDays(1), heap);
     }
