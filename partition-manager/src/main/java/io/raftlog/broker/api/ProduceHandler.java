@@ -211,7 +211,7 @@ public final class ProduceHandler {
                             "delete old records with raftlog topic trim, or raise the heap on every node")
                     .toFuture();
         }
-        int segments = (int) (offsets / SEGMENT_OFFSETS);
+        int segments = (int) Math.max(sparse ? 1 : 0, offsets / SEGMENT_OFFSETS);
         if (!pendingSegments.tryAcquire(segments)) {
             return new RequestException(ErrorCode.BUSY, "other copies are creating segments", "try again shortly")
                     .toFuture();
