@@ -52,7 +52,7 @@ public final class ProduceHandler {
          * producer has another transactional id, or no open transaction that includes the partition.
          */
         CompletableFuture<Long> number(
-                String transactionalId, long producerId, short producerEpoch, PartitionId partition);
+                String transactionalId, long producerId, short producerEpoch, PartitionId partition, int batchBytes);
     }
 
     private enum Origin {
@@ -304,7 +304,12 @@ public final class ProduceHandler {
         }
         RecordBatch header = RecordBatch.of(bytes);
         return transactions
-                .number(transactionalId, header.producerId(), header.producerEpoch(), sender.partition())
+                .number(
+                        transactionalId,
+                        header.producerId(),
+                        header.producerEpoch(),
+                        sender.partition(),
+                        bytes.remaining())
                 .thenCompose(number -> {
                     PendingAppends.Append append = (partition, batches) -> batches.stream()
                             .map(batch -> partition.append(batch, number))

@@ -14,6 +14,7 @@ import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -42,11 +46,40 @@ public final class TransactionGate {
 
     private static final Duration TYPICAL_LAG = Duration.ofMillis(100);
 
+    /**
+     * Above this size of all waiting batches, their wait is cut short. Otherwise batches of invented producers would
+     * hold the node's memory for requests, at a fraction of the traffic that real ones need for that.
+     */
+    static final long MAX_WAITING_BYTES = 4 << 20;
+
+    /** The heap of a waiting batch's futures and timer. */
+    private static final int WAITER_BYTES = 1024;
+
+    /** Bounds the batches that arrive before the first ones are shed. */
+    static final int MAX_WAITING_BATCHES = 8_192;
+
+    private static final Duration SHED_DELAY = Duration.ofMillis(250);
+
+    private static final Refusal OVERLOADED =
+            new Refusal(ErrorCode.BUSY, "too many batches are waiting for their transactions", "try again shortly");
+
     private static final TransactionReply UNVERIFIABLE = new TransactionReply.Refused(
             Refusal.of(ErrorCode.BUSY, "the transaction cannot be verified: the metadata group is not responding"));
 
     /** A producer that writes to a partition, with the transactional id that its request names. */
-    private record Writer(String transactionalId, long producerId, short epoch, PartitionId partition) {}
+    private record Writer(String transactionalId, long producerId, short epoch, PartitionId partition)
+            implements Comparable<Writer> {
+        /** A caller chooses all of these. Without an order, equal hash codes would take quadratic time. */
+        private static final Comparator<Writer> ORDER = Comparator.comparingLong(Writer::producerId)
+                .thenComparing(Writer::partition)
+                .thenComparingInt(Writer::epoch)
+                .thenComparing(Writer::transactionalId);
+
+        @Override
+        public int compareTo(Writer other) {
+            return ORDER.compare(this, other);
+        }
+    }
 
     /** Waits until a query of the replica has a result. */
     private record Waiter<T>(Supplier<Optional<T>> query, CompletableFuture<Optional<T>> result) {
@@ -71,6 +104,15 @@ public final class TransactionGate {
     private final Map<Writer, CompletableFuture<Long>> lastBatches = new ConcurrentHashMap<>();
     /** The in-flight requests that add a writer's partition to its transaction, or verify that it was added. */
     private final Map<Writer, CompletableFuture<TransactionReply>> enlisting = new ConcurrentHashMap<>();
+
+    private final AtomicInteger waitingBatches = new AtomicInteger();
+    private final AtomicLong waitingBytes = new AtomicLong();
+    /** The number of batches that have had to wait, which gives each of them a ticket. */
+    private final AtomicLong tickets = new AtomicLong();
+
+    private final AtomicBoolean shedding = new AtomicBoolean();
+    /** The batches up to this ticket wait no longer. */
+    private volatile long lastShedTicket;
 
     /** @param executor resumes waiting requests, because the thread that updates the replica must not block */
     public TransactionGate(
@@ -97,8 +139,10 @@ public final class TransactionGate {
      *
      * @param transactionalId the id that the request names, and for which its caller is authorized. It must be the
      *     producer's, because anybody can guess a producer id and an epoch
+     * @param bytes the size of the batch. It fails with BUSY if it would have to wait, or has waited, among too many
      */
-    public CompletableFuture<Long> number(String transactionalId, long producerId, short epoch, PartitionId partition) {
+    public CompletableFuture<Long> number(
+            String transactionalId, long producerId, short epoch, PartitionId partition, int bytes) {
         Writer writer = new Writer(transactionalId, producerId, epoch, partition);
         CompletableFuture<Long> before = lastBatches.get(writer);
         if (before == null) {
@@ -107,11 +151,19 @@ public final class TransactionGate {
                 return known.get();
             }
         }
+        if (waitingBatches.get() >= MAX_WAITING_BATCHES) {
+            return new RequestException(OVERLOADED).toFuture();
+        }
+        long ticket = tickets.incrementAndGet();
+        waitingBatches.incrementAndGet();
+        waitingBytes.addAndGet(WAITER_BYTES + bytes);
         CompletableFuture<Long> number = new CompletableFuture<>();
         CompletableFuture<Long> passed = (before == null
-                        ? waitFor(writer)
-                        : before.thenCompose(earlier -> waitFor(writer)))
+                        ? waitFor(writer, ticket)
+                        : before.thenCompose(earlier -> waitFor(writer, ticket)))
                 .whenComplete((found, failure) -> {
+                    waitingBatches.decrementAndGet();
+                    waitingBytes.addAndGet(-WAITER_BYTES - bytes);
                     if (failure == null) {
                         // The caller's callback appends the batch here, before the writer's next batch is admitted.
                         number.complete(found);
@@ -121,7 +173,23 @@ public final class TransactionGate {
                 });
         lastBatches.put(writer, passed);
         passed.whenComplete((done, failure) -> lastBatches.remove(writer, passed));
+        shedIfFull();
         return number;
+    }
+
+    /** If too much is waiting, refuses those of the batches that are still waiting after {@link #SHED_DELAY}. */
+    private void shedIfFull() {
+        if (waitingBytes.get() > MAX_WAITING_BYTES && shedding.compareAndSet(false, true)) {
+            long lastTicket = tickets.get();
+            timer.after(
+                    SHED_DELAY,
+                    () -> executor.execute(() -> {
+                        lastShedTicket = lastTicket;
+                        pollWaiters();
+                        shedding.set(false);
+                        shedIfFull();
+                    }));
+        }
     }
 
     /**
@@ -280,8 +348,11 @@ public final class TransactionGate {
                 .toFuture();
     }
 
-    private CompletableFuture<Long> waitFor(Writer writer) {
-        return waitUntil(() -> find(writer))
+    private CompletableFuture<Long> waitFor(Writer writer, long ticket) {
+        return waitUntil(() -> find(writer)
+                        .or(() -> ticket <= lastShedTicket
+                                ? Optional.of(new RequestException(OVERLOADED).toFuture())
+                                : Optional.empty()))
                 .thenCompose(number -> number.orElseGet(() -> new RequestException(notOpen(writer)).toFuture()));
     }
 

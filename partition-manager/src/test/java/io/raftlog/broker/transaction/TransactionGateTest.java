@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class TransactionGateTest {
@@ -66,12 +67,44 @@ class TransactionGateTest {
     }
 
     @Test
+    void largeBatchesOfInventedProducersAreShedAndLaterBatchesAreNot() {
+        var small = gate.number("", -2, (short) 0, partition, 100);
+        var large = gate.number("", -2, (short) 0, partition, (int) TransactionGate.MAX_WAITING_BYTES);
+        Runnable shed = timeouts.get(timeouts.size() - 1);
+        List<Integer> admitted = write(producer.epoch(), 2);
+
+        shed.run();
+        enlist(partition);
+
+        assertThat(List.of(small, large))
+                .allMatch(CompletableFuture::isDone)
+                .extracting(refused -> MemoryNode.failure(refused).code())
+                .containsOnly(ErrorCode.BUSY);
+        assertThat(admitted).containsExactly(0, 1);
+    }
+
+    @Test
+    void theNumberOfWaitingBatchesIsBoundedAndOpenTransactionsDoNotWait() {
+        enlist(partition);
+        // These producer ids have the same hash code.
+        var flood = LongStream.rangeClosed(1, 2 * TransactionGate.MAX_WAITING_BATCHES)
+                .mapToObj(half -> gate.number("", half << 32 | half, (short) 0, partition, 61))
+                .toList();
+
+        assertThat(flood).filteredOn(batch -> !batch.isDone()).hasSize(TransactionGate.MAX_WAITING_BATCHES);
+        assertThat(write(producer.epoch(), 1)).containsExactly(0);
+
+        List.copyOf(timeouts).forEach(Runnable::run);
+        assertThat(gate.number("", -2, (short) 0, partition, 61)).isNotDone();
+    }
+
+    @Test
     void onlyARequestThatNamesTheTransactionalIdWritesIntoItsTransaction() {
-        var early = gate.number("other", producer.producerId(), producer.epoch(), partition);
+        var early = gate.number("other", producer.producerId(), producer.epoch(), partition, 100);
         List<Integer> owners = write(producer.epoch(), 1);
 
         enlist(partition);
-        var anonymous = gate.number("", producer.producerId(), producer.epoch(), partition);
+        var anonymous = gate.number("", producer.producerId(), producer.epoch(), partition, 100);
 
         assertThat(List.of(early, anonymous))
                 .extracting(refused -> MemoryNode.failure(refused).code())
@@ -85,11 +118,11 @@ class TransactionGateTest {
         PartitionId other = new PartitionId(partition.topicId(), 1);
         enlist(other);
 
-        assertThat(gate.number("tx", producer.producerId(), producer.epoch(), other))
+        assertThat(gate.number("tx", producer.producerId(), producer.epoch(), other, 100))
                 .isCompleted();
 
         Begun successor = next();
-        assertThat(MemoryNode.failure(gate.number("tx", producer.producerId(), producer.epoch(), partition))
+        assertThat(MemoryNode.failure(gate.number("tx", producer.producerId(), producer.epoch(), partition, 100))
                         .code())
                 .isEqualTo(ErrorCode.STALE_PRODUCER_EPOCH);
         assertThat(successor.epoch()).isGreaterThan(producer.epoch());
@@ -135,7 +168,7 @@ class TransactionGateTest {
     void aBatchThatTimesOutBehindThePreviousTransactionIsRetriable() {
         enlist(partition);
         Begun next = next();
-        var number = gate.number("tx", next.producerId(), next.epoch(), partition);
+        var number = gate.number("tx", next.producerId(), next.epoch(), partition, 100);
         gate.enlist("tx", next.producerId(), next.epoch(), Set.of(partition));
 
         timeouts.get(0).run();
@@ -147,8 +180,8 @@ class TransactionGateTest {
     void aBatchIsRefusedOnlyByAReplicaThatHasCaughtUp() {
         PartitionId added = new PartitionId(partition.topicId(), 1);
         var caughtUp = new CompletableFuture<Void>();
-        var late = gate.number("tx", producer.producerId(), producer.epoch(), partition);
-        var valid = gate.number("tx", producer.producerId(), producer.epoch(), added);
+        var late = gate.number("tx", producer.producerId(), producer.epoch(), partition, 100);
+        var valid = gate.number("tx", producer.producerId(), producer.epoch(), added, 100);
         gate.verify("tx", producer.producerId(), producer.epoch(), Set.of(partition, added), () -> caughtUp);
         timeouts.get(timeouts.size() - 1).run();
         assertThat(late).isNotDone();
@@ -163,8 +196,8 @@ class TransactionGateTest {
     @Test
     void allWaitingBatchesFailIfTheirPartitionCannotBeAdded() {
         PartitionId missing = new PartitionId(partition.topicId(), 7);
-        var first = gate.number("tx", producer.producerId(), producer.epoch(), missing);
-        var second = gate.number("tx", producer.producerId(), producer.epoch(), missing);
+        var first = gate.number("tx", producer.producerId(), producer.epoch(), missing, 100);
+        var second = gate.number("tx", producer.producerId(), producer.epoch(), missing, 100);
 
         gate.enlist("tx", producer.producerId(), producer.epoch(), Set.of(missing));
 
@@ -210,7 +243,7 @@ class TransactionGateTest {
         List<Integer> admitted = new ArrayList<>();
         for (int i = 0; i < batches; i++) {
             int batch = i;
-            gate.number("tx", producer.producerId(), epoch, partition).thenAccept(number -> admitted.add(batch));
+            gate.number("tx", producer.producerId(), epoch, partition, 100).thenAccept(number -> admitted.add(batch));
         }
         return admitted;
     }
