@@ -12,26 +12,31 @@ final class PurgePlan {
      */
     record Segment(long first, long last, long bytes) {}
 
+    /** The most files that are retained for lagging members. A caller can begin a file with each trim, however small. */
+    static final int MAX_LAG_FILES = 1_024;
+
     private PurgePlan() {}
 
     /**
      * @param closed the closed files, oldest first
      * @param checkpoint the last entry included in the durable checkpoint; later entries are never purged
      * @param neededFrom the first entry that a member may still need, to be sent or for Raft's consistency check.
-     *     Entries from this index on are retained up to a total size of {@code lagBytes}
+     *     Entries from this index on are retained up to a total size of {@code lagBytes}, in at most {@link #MAX_LAG_FILES} files
      * @param lagBytes the maximum number of bytes retained for lagging members
      * @return last entry to purge, inclusive; empty if there is none
      */
     static OptionalLong upTo(List<Segment> closed, long checkpoint, long neededFrom, long lagBytes) {
         long kept = closed.stream().mapToLong(Segment::bytes).sum();
+        int files = closed.size();
         OptionalLong upTo = OptionalLong.empty();
         for (Segment segment : closed) {
-            boolean needed = segment.last() >= neededFrom && kept <= lagBytes;
+            boolean needed = segment.last() >= neededFrom && kept <= lagBytes && files <= MAX_LAG_FILES;
             if (segment.last() > checkpoint || needed) {
                 break;
             }
             upTo = OptionalLong.of(segment.last());
             kept -= segment.bytes();
+            files--;
         }
         return upTo;
     }

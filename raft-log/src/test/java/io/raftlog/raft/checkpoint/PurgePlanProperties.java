@@ -6,6 +6,7 @@ import io.raftlog.raft.checkpoint.PurgePlan.Segment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.LongStream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -63,6 +64,16 @@ class PurgePlanProperties {
         assertThat(PurgePlan.upTo(log, 100, -1, 299)).hasValue(9);
         assertThat(PurgePlan.upTo(log, 100, -1, 100)).hasValue(19);
         assertThat(PurgePlan.upTo(log, 15, -1, 0)).hasValue(9);
+    }
+
+    @Example
+    void aDeadMemberKeepsALimitedNumberOfFilesHoweverSmallTheyAre() {
+        List<Segment> log = LongStream.range(0, 5_000)
+                .mapToObj(index -> new Segment(index, index, 60))
+                .toList();
+
+        assertThat(PurgePlan.upTo(log, 5_000, -1, 4 << 20)).hasValue(4_999 - PurgePlan.MAX_LAG_FILES);
+        assertThat(PurgePlan.upTo(log, 10, -1, 4 << 20)).hasValue(10);
     }
 
     @Provide
