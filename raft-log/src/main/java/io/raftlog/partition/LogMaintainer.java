@@ -130,8 +130,8 @@ public final class LogMaintainer {
         }
         List<SegmentInfo> segments = log().segments();
         SegmentInfo active = segments.get(segments.size() - 1);
-        boolean hasRoom = isBelowSegmentLimit() || active.sizeBytes() >= MIN_SEGMENT_BYTES;
-        if (hasRoom && current.shouldRoll(active, nowMs)) {
+        if ((hasRoomAfter(active) && current.shouldRoll(active, nowMs))
+                || (requestedUpTo > active.baseOffset() && mayRollOnRequest(active))) {
             log().roll();
         }
         if (machine.leaderTerm() != 0 && current.retention().isPresent() && advancing.isDone()) {
@@ -144,6 +144,18 @@ public final class LogMaintainer {
             }
         }
         deleteBelowStart();
+    }
+
+    private boolean hasRoomAfter(SegmentInfo active) {
+        return isBelowSegmentLimit() || active.sizeBytes() >= MIN_SEGMENT_BYTES;
+    }
+
+    /**
+     * Whether a requested compaction may roll the active segment. At the segment limit, the request waits
+     * until all sealed segments are compacted. Compaction merges small ones, so they cannot accumulate.
+     */
+    private boolean mayRollOnRequest(SegmentInfo active) throws IOException {
+        return hasRoomAfter(active) || firstDirtyOffset() >= active.baseOffset();
     }
 
     /**
@@ -186,7 +198,10 @@ public final class LogMaintainer {
     /** Requests compaction of everything committed so far, regardless of the minimum lag and the dirty ratio. */
     public void compactWithoutDelay() throws IOException {
         requestedUpTo = machine.highWatermark().offset();
-        log().roll();
+        List<SegmentInfo> segments = log().segments();
+        if (mayRollOnRequest(segments.get(segments.size() - 1))) {
+            log().roll();
+        }
         if (machine.leaderTerm() != 0 && rolling.isDone()) {
             // Roll the Raft log even if it was rolled before. In an idle topic, replicating the roll command is also
             // what propagates the commit index to the followers.
@@ -262,7 +277,7 @@ public final class LogMaintainer {
 
     public CompactionStatus compactionStatus(long nowMs) throws IOException {
         return new CompactionStatus(
-                Math.max(progress().firstDirtyOffset(), log().startOffset()),
+                firstDirtyOffset(),
                 touchableOffset(),
                 machine.highWatermark().offset(),
                 isRequested(),
@@ -270,7 +285,11 @@ public final class LogMaintainer {
     }
 
     private boolean isRequested() throws IOException {
-        return requestedUpTo > Math.max(progress().firstDirtyOffset(), log().startOffset());
+        return requestedUpTo > firstDirtyOffset();
+    }
+
+    private long firstDirtyOffset() throws IOException {
+        return Math.max(progress().firstDirtyOffset(), log().startOffset());
     }
 
     private CompactionProgress progress() throws IOException {

@@ -312,6 +312,58 @@ class LogMaintainerTest {
     }
 
     @Test
+    void requestsForCompactionKeepToTheSegmentLimitAndFinishLater() throws IOException {
+        maintainer.setPolicy(new LogPolicy(1 << 20, Long.MAX_VALUE, Optional.empty(), COMPACTED));
+        maintainer.setSegmentLimit(4);
+        appendInTransaction("a");
+
+        for (int i = 0; i < 10; i++) {
+            append("b", 1_000);
+            maintainer.compactWithoutDelay();
+            maintainer.applyRetention(2_000);
+        }
+        assertThat(log.segmentCount()).isEqualTo(4);
+
+        abort();
+        compact();
+        maintainer.applyRetention(2_000);
+        compact();
+        assertThat(maintainer.compactionStatus(2_000).requested()).isFalse();
+    }
+
+    @Test
+    void aRequestForCompactionFinishesInALogWhoseFullSegmentsExceedTheLimit() throws IOException {
+        maintainer.setPolicy(new LogPolicy(100, Long.MAX_VALUE, Optional.empty(), COMPACTED));
+        maintainer.setSegmentLimit(3);
+        for (String key : List.of("a", "b", "c", "d", "e")) {
+            log.roll();
+            append(key, 1_000);
+        }
+
+        maintainer.compactWithoutDelay();
+        compact();
+        assertThat(log.segmentCount()).isGreaterThan(3);
+        maintainer.applyRetention(2_000);
+        compact();
+
+        assertThat(maintainer.compactionStatus(2_000).requested()).isFalse();
+    }
+
+    @Test
+    void segmentsThatRequestsRollAtTheLimitDoNotAccumulate() throws IOException {
+        maintainer.setPolicy(new LogPolicy(1 << 20, Long.MAX_VALUE, Optional.empty(), COMPACTED));
+        maintainer.setSegmentLimit(3);
+
+        for (int i = 0; i < 10; i++) {
+            append("key" + i, 1_000);
+            maintainer.compactWithoutDelay();
+            compact();
+        }
+
+        assertThat(log.segmentCount()).isLessThanOrEqualTo(3);
+    }
+
+    @Test
     void retentionStopsAtAnOpenTransaction() throws IOException {
         maintainer.setPolicy(withRetention(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
