@@ -174,19 +174,56 @@ final class LogReader {
 
     /** See {@link PartitionLog#offsetForTime(long, long, long)}. */
     Optional<FoundOffset> offsetForTime(long timestampMs, long fromOffset, long endOffset) throws IOException {
-        TimeSearch search = new TimeSearch(timestampMs, fromOffset, endOffset);
-        return read(snapshot -> {
-            for (Segment segment : snapshot.segments()
-                    .subList(snapshot.indexOf(fromOffset), snapshot.segments().size())) {
-                if (segment.maxTimestamp() >= timestampMs) {
-                    Optional<FoundOffset> found = from(snapshot, segment, search::in);
-                    if (found.isPresent()) {
-                        return found;
-                    }
+        return read(snapshot -> first(snapshot, new TimeSearch(timestampMs, fromOffset, endOffset)));
+    }
+
+    private static Optional<FoundOffset> first(LogView snapshot, TimeSearch search) throws IOException {
+        for (Segment segment : snapshot.segments()
+                .subList(
+                        snapshot.indexOf(search.fromOffset()),
+                        snapshot.segments().size())) {
+            if (segment.maxTimestamp() >= search.timestampMs()) {
+                Optional<FoundOffset> found = from(snapshot, segment, search::in);
+                if (found.isPresent()) {
+                    return found;
                 }
             }
-            return Optional.empty();
+        }
+        return Optional.empty();
+    }
+
+    /** See {@link PartitionLog#offsetOfLargestTimestamp}. */
+    Optional<FoundOffset> offsetOfLargestTimestamp(long fromOffset, long endOffset) throws IOException {
+        return read(snapshot -> {
+            TimeSearch.PartialBatch partial = from(
+                    snapshot, snapshot.segmentOf(fromOffset), new TimeSearch(0, fromOffset, endOffset)::partialBatch);
+            long start = partial.nextOffset();
+            // Usually the largest timestamp of the files is in the range. If not, that of the range's last batch is
+            // usually close, and lets the time index skip most headers.
+            long largest = largestInHeaders(snapshot, Math.max(0, largestTimestamp()), start, endOffset);
+            if (largest < 0) {
+                long last = largestInHeaders(snapshot, 0, Math.max(start, endOffset - 1), endOffset);
+                largest = largestInHeaders(snapshot, Math.max(0, last), start, endOffset);
+            }
+            return largest > partial.largest().map(FoundOffset::timestamp).orElse(RecordBatch.NO_TIMESTAMP)
+                    ? first(snapshot, new TimeSearch(largest, start, endOffset))
+                    : partial.largest();
         });
+    }
+
+    /** The largest timestamp of the batches in a range; -1 if it is below {@code atLeast}. */
+    private static long largestInHeaders(LogView snapshot, long atLeast, long fromOffset, long endOffset)
+            throws IOException {
+        long largest = RecordBatch.NO_TIMESTAMP;
+        // The newest segment comes first, because its timestamps usually rule out all others.
+        for (int i = snapshot.indexOf(endOffset), oldest = snapshot.indexOf(fromOffset); i >= oldest; i--) {
+            Segment segment = snapshot.segments().get(i);
+            if (segment.maxTimestamp() >= atLeast && segment.maxTimestamp() > largest) {
+                var search = new TimeSearch(Math.max(atLeast, largest), fromOffset, endOffset);
+                largest = Math.max(largest, from(snapshot, segment, search::largestInHeaders));
+            }
+        }
+        return largest;
     }
 
     private static void requireNotDeleted(LogView snapshot, long offset) throws OffsetDeletedException {

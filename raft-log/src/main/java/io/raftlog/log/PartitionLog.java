@@ -413,6 +413,14 @@ public final class PartitionLog implements Closeable {
         return reader.offsetForTime(timestampMs, fromOffset, endOffset);
     }
 
+    /**
+     * The first record with the largest timestamp, from {@code fromOffset} on and among the batches that end at or below
+     * {@code endOffset}; empty if none has a timestamp. Decodes at most two batches.
+     */
+    public Optional<FoundOffset> offsetOfLargestTimestamp(long fromOffset, long endOffset) throws IOException {
+        return reader.offsetOfLargestTimestamp(fromOffset, endOffset);
+    }
+
     /** Forces the log and its indexes to disk, and closes the files. Idempotent. */
     @Override
     public void close() throws IOException {

@@ -340,7 +340,7 @@ public final class Segment {
      * Runs {@code walk} on a cursor at or shortly before the batch that contains {@code offset}. Index files have no
      * checksum: if the index does not point to a valid batch, the cursor starts at the segment's first batch.
      */
-    private <T> T walk(long offset, int limit, Walk<T> walk) throws IOException {
+    <T> T walk(long offset, int limit, Walk<T> walk) throws IOException {
         int from = Math.min(indexes.floorPosition(offset), limit);
         if (from > 0) {
             BatchCursor cursor = cursor(from, limit);

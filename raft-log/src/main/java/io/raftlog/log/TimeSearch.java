@@ -1,7 +1,9 @@
 package io.raftlog.log;
 
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.record.BatchHeader;
 import io.raftlog.record.CorruptBatchException;
+import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordScanner;
 import java.io.IOException;
 import java.util.Optional;
@@ -9,6 +11,10 @@ import java.util.Optional;
 /**
  * Finds the first record with a timestamp at or after a given one, in a range of offsets. The search starts where the
  * time index points, scans batch headers for a batch that can match, and decodes only that batch's records.
+ *
+ * <p>A header that matches must mean a record that matches, or one search could decode the whole log. Empty batches
+ * are therefore skipped, and timestamps below -1 count as -1, as they do in headers. Only the batch that contains
+ * {@code fromOffset} can be decoded in vain.
  *
  * <p>Immutable.
  */
@@ -18,9 +24,58 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
         return segment.walkFromTime(timestampMs, fromOffset, limit, cursor -> in(segment, cursor));
     }
 
+    /** The largest timestamp in the headers that match; -1 if none does. Decodes no records. */
+    long largestInHeaders(Segment segment, int limit) throws IOException {
+        return segment.walkFromTime(timestampMs, fromOffset, limit, cursor -> {
+            long largest = RecordBatch.NO_TIMESTAMP;
+            while (cursor.nextTo(fromOffset) && cursor.nextOffset() <= endOffset) {
+                if (matches(cursor.header())) {
+                    largest = Math.max(largest, cursor.header().maxTimestamp());
+                }
+            }
+            return largest;
+        });
+    }
+
+    /**
+     * The records from {@code fromOffset} on of a batch that begins before it. Its header says nothing about them.
+     *
+     * @param nextOffset the offset at which the whole batches of the range begin
+     * @param largest the first of these records with their largest timestamp
+     */
+    record PartialBatch(long nextOffset, Optional<FoundOffset> largest) {}
+
+    /** @param segment the one that contains {@code fromOffset} */
+    PartialBatch partialBatch(Segment segment, int limit) throws IOException {
+        return segment.walk(fromOffset, limit, cursor -> {
+            if (!cursor.nextTo(fromOffset)
+                    || cursor.header().baseOffset() >= fromOffset
+                    || cursor.nextOffset() > endOffset) {
+                return new PartialBatch(fromOffset, Optional.empty());
+            }
+            FoundOffset largest = null;
+            try (RecordScanner record = RecordScanner.withoutKeys(cursor.batch())) {
+                while (record.next()) {
+                    if (record.offset() >= fromOffset
+                            && record.timestamp() >= timestampMs
+                            && (largest == null || record.timestamp() > largest.timestamp())) {
+                        largest = new FoundOffset(record.offset(), record.timestamp());
+                    }
+                }
+            } catch (CorruptBatchException e) {
+                throw new CorruptLogException(segment.path(), cursor.position(), e);
+            }
+            return new PartialBatch(cursor.nextOffset(), Optional.ofNullable(largest));
+        });
+    }
+
+    private boolean matches(BatchHeader header) {
+        return header.count() > 0 && header.maxTimestamp() >= timestampMs;
+    }
+
     private Optional<FoundOffset> in(Segment segment, BatchCursor cursor) throws IOException {
         while (cursor.nextTo(fromOffset) && cursor.nextOffset() <= endOffset) {
-            if (cursor.header().maxTimestamp() >= timestampMs) {
+            if (matches(cursor.header())) {
                 Optional<FoundOffset> found = in(cursor, segment);
                 if (found.isPresent()) {
                     return found;
@@ -33,8 +88,9 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
     private Optional<FoundOffset> in(BatchCursor cursor, Segment segment) throws IOException {
         try (RecordScanner record = RecordScanner.withoutKeys(cursor.batch())) {
             while (record.next()) {
-                if (record.offset() >= fromOffset && record.timestamp() >= timestampMs) {
-                    return Optional.of(new FoundOffset(record.offset(), record.timestamp()));
+                long timestamp = Math.max(RecordBatch.NO_TIMESTAMP, record.timestamp());
+                if (record.offset() >= fromOffset && timestamp >= timestampMs) {
+                    return Optional.of(new FoundOffset(record.offset(), timestamp));
                 }
             }
             return Optional.empty();

@@ -364,25 +364,13 @@ public final class PartitionReplica implements LocalPartition {
 
     @Override
     public Optional<TimedOffset> largestTimestamp() {
-        long high = machine.log().largestTimestamp();
-        Optional<TimedOffset> largest = offsetForTime(Math.max(0, high));
-        if (largest.isPresent()) {
-            return largest;
+        try {
+            return machine.log()
+                    .offsetOfLargestTimestamp(machine.logStartOffset(), readableEnd())
+                    .map(found -> new TimedOffset(found.offset(), found.timestamp()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        // The largest timestamp in the files belongs to a deleted or uncommitted record. Bisect to find the largest
-        // readable one.
-        long low = 0;
-        while (low < high) {
-            long middle = (low + high) >>> 1;
-            Optional<TimedOffset> found = offsetForTime(middle);
-            if (found.isEmpty()) {
-                high = middle;
-            } else {
-                largest = found;
-                low = Math.min(found.get().timestamp(), high - 1) + 1;
-            }
-        }
-        return largest;
     }
 
     @Override

@@ -210,6 +210,14 @@ class PartitionLogModelProperties {
 
             assertThat(log.offsetForTime(timestamp, from, endOffset)).isEqualTo(expected(timestamp, from, endOffset));
             assertThat(log.offsetForTime(timestamp, endOffset)).isEqualTo(expected(timestamp, 0, endOffset));
+
+            Optional<FoundOffset> largest = Optional.empty();
+            for (var next = expected(0, from, endOffset);
+                    next.isPresent();
+                    next = expected(next.get().timestamp() + 1, from, endOffset)) {
+                largest = next;
+            }
+            assertThat(log.offsetOfLargestTimestamp(from, endOffset)).isEqualTo(largest);
         }
 
         private Optional<FoundOffset> expected(long timestamp, long from, long endOffset) {

@@ -2,15 +2,21 @@ package io.raftlog.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.record.BatchRules;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatchBuilder;
+import io.raftlog.record.RecordBatchValidator;
+import io.raftlog.record.RecordBatchValidator.Valid;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -91,6 +97,40 @@ class UncommittedReadsTest {
         write(dated(20));
 
         assertThat(replica.largestTimestamp()).hasValue(new PartitionReplica.TimedOffset(0, 10));
+    }
+
+    @Test
+    void theSearchForTheLargestTimestampReadsATrimmedBatchAtMostTwice() {
+        int bytes = 900_000;
+        var builder = new RecordBatchBuilder(CompressionCodec.NONE, 2 * bytes);
+        builder.tryAppend(1L << 40, null, ByteBuffer.allocate(bytes), List.of());
+        builder.tryAppend(0, null, ByteBuffer.allocate(1), List.of());
+        commit(write(builder.build(-1, (short) -1, -1)), 0);
+        replica.advanceLogStart(1);
+        commit(group.held.element(), 1);
+        assertThat(replica.largestTimestamp()).hasValue(new PartitionReplica.TimedOffset(1, 0));
+        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+
+        assertThat(replica.largestTimestamp()).isPresent();
+
+        // Each read of the batch allocates a buffer of its size.
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(3L * bytes);
+    }
+
+    @Test
+    void aSearchEndsAtTheFirstBatchWhoseHeaderMatches() {
+        // The builder refuses negative timestamps, so set the base timestamp and the CRC here.
+        ByteBuffer sent = dated(0).putLong(27, -2);
+        var crc = new CRC32C();
+        crc.update(sent.slice(21, sent.limit() - 21));
+        var corrected =
+                (Valid) RecordBatchValidator.validate(sent.putInt(17, (int) crc.getValue()), BatchRules.upTo(1_000));
+        commit(write(corrected.batch()), 0);
+        commit(write(dated(5)), 1);
+
+        assertThat(replica.offsetForTime(-1)).hasValue(new PartitionReplica.TimedOffset(0, -1));
+        assertThat(replica.offsetForTime(0)).hasValue(new PartitionReplica.TimedOffset(1, 5));
     }
 
     private static ByteBuffer dated(long timestamp) {

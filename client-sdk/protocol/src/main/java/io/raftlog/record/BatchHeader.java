@@ -10,9 +10,11 @@ import java.nio.ByteBuffer;
  *
  * @param nextOffset the base offset of the next batch
  * @param sizeInBytes the size of the whole batch, including this header
+ * @param count the number of records
  * @param control whether this is a control batch, which holds a transaction marker instead of a producer's records
  */
-public record BatchHeader(long baseOffset, long nextOffset, int sizeInBytes, long maxTimestamp, boolean control) {
+public record BatchHeader(
+        long baseOffset, long nextOffset, int sizeInBytes, int count, long maxTimestamp, boolean control) {
     /**
      * Reads the header at an index of the buffer, which must contain {@link RecordBatch#HEADER_BYTES} from there on.
      *
@@ -38,6 +40,7 @@ public record BatchHeader(long baseOffset, long nextOffset, int sizeInBytes, lon
                 baseOffset,
                 baseOffset + lastOffsetDelta + 1,
                 length + BatchLayout.LOG_OVERHEAD,
+                bytes.getInt(index + BatchLayout.COUNT),
                 bytes.getLong(index + BatchLayout.MAX_TIMESTAMP),
                 (bytes.getShort(index + BatchLayout.ATTRIBUTES) & BatchLayout.CONTROL_BIT) != 0);
     }

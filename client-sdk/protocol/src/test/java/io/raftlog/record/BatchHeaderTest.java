@@ -18,7 +18,12 @@ class BatchHeaderTest {
 
         assertThat(header)
                 .isEqualTo(new BatchHeader(
-                        batch.baseOffset(), batch.nextOffset(), batch.sizeInBytes(), batch.maxTimestamp(), false));
+                        batch.baseOffset(),
+                        batch.nextOffset(),
+                        batch.sizeInBytes(),
+                        batch.count(),
+                        batch.maxTimestamp(),
+                        false));
     }
 
     @Test
