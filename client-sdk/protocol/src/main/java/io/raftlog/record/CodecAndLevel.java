@@ -20,4 +20,16 @@ public record CodecAndLevel(CompressionCodec codec, int level) {
                     case ZSTD -> 3;
                 });
     }
+
+    /** Whether the level searches harder than the codec's default. On some inputs it then takes seconds for a MiB. */
+    public boolean isSlow() {
+        return switch (codec) {
+            case NONE, SNAPPY -> false;
+            // zlib's default, -1, means 6.
+            case GZIP -> level > 6;
+            // Every other level selects the high compressor.
+            case LZ4 -> level != of(codec).level;
+            case ZSTD -> level > of(codec).level;
+        };
+    }
 }

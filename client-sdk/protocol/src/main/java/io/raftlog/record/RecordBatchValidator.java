@@ -114,8 +114,20 @@ public final class RecordBatchValidator {
      * Whether the header names a compression codec. Validating such a batch may take far longer than its size suggests.
      */
     public static boolean isCompressed(ByteBuffer oneBatch) {
-        return oneBatch.remaining() >= RecordBatch.HEADER_BYTES
-                && (oneBatch.getShort(oneBatch.position() + BatchLayout.ATTRIBUTES) & BatchLayout.CODEC_BITS) != 0;
+        return codecId(oneBatch) != CompressionCodec.NONE.id();
+    }
+
+    /** The compression that validation would encode the batch with; empty if it would not compress anything. */
+    public static Optional<CodecAndLevel> recompression(ByteBuffer oneBatch, BatchRules rules) {
+        return rules.compression()
+                .filter(target -> target.codec() != CompressionCodec.NONE
+                        && target.codec().id() != codecId(oneBatch));
+    }
+
+    private static int codecId(ByteBuffer oneBatch) {
+        return oneBatch.remaining() < RecordBatch.HEADER_BYTES
+                ? CompressionCodec.NONE.id()
+                : oneBatch.getShort(oneBatch.position() + BatchLayout.ATTRIBUTES) & BatchLayout.CODEC_BITS;
     }
 
     /** Checks that the bytes are exactly one batch of magic 2. */
@@ -352,11 +364,14 @@ public final class RecordBatchValidator {
                 new BoundedOutput(plain ? RecordBatch.HEADER_BYTES + uncompressedBytes : batch.sizeInBytes(), limit);
         out.reserve(RecordBatch.HEADER_BYTES);
         out.advance(RecordBatch.HEADER_BYTES);
+        // A slow level could take minutes for a large batch, and a thread cannot be stopped.
+        int level = target.isSlow() && uncompressedBytes > RecordBatch.DEFAULT_MAX_BYTES
+                ? CodecAndLevel.of(target.codec()).level()
+                : target.level();
         String rewritten = "with the topic's compression (" + target.codec() + ") the batch has ";
         try (OutputStream encoder = plain
                 ? out
-                : new BufferedOutputStream(
-                        Compression.of(target.codec()).encoder(target.level(), uncompressedBytes, out))) {
+                : new BufferedOutputStream(Compression.of(target.codec()).encoder(level, uncompressedBytes, out))) {
             if (copyRecords(encoder) > RecordBatch.MAX_UNCOMPRESSED_BYTES) {
                 return new Invalid(tooLargeUncompressed());
             }

@@ -4,6 +4,7 @@ import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.BatchRules;
+import io.raftlog.record.CodecAndLevel;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchValidator;
@@ -12,6 +13,7 @@ import io.raftlog.record.RecordBatchValidator.Valid;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
@@ -21,7 +23,7 @@ import java.util.function.BiFunction;
  * partition in order. Only small, uncompressed batches are validated on the calling thread.
  *
  * <p>On the codec threads, a batch may cost only in proportion to its size as sent. A batch that expands more is
- * validated again on the bulk threads, so compression bombs do not delay ordinary batches.
+ * validated again on the bulk threads, so compression bombs do not delay ordinary batches. Compressing costs far more than decompressing, so a batch that is recompressed at a slow level, or from more than 1 MiB, goes there too.
  *
  * <p>Thread-safe.
  */
@@ -56,7 +58,7 @@ public final class BatchValidation {
 
     /**
      * @param codecs decompresses and compresses ordinary batches
-     * @param bulk does the same for batches that expand much; each of its threads holds one batch at a time
+     * @param bulk does the same for batches that expand much or are slow to compress; each of its threads holds one batch at a time
      * @param maxGrowthBytes the limit on the bytes that recompression adds to in-flight batches; above it, further
      *     batches wait. The limit is needed because connections count only the received size, and a batch can expand a
      *     thousandfold
@@ -78,7 +80,7 @@ public final class BatchValidation {
             return validate(sender, batches, check, next);
         }
         return batches.stream()
-                .map(batch -> codecs.submit(sender, () -> rewrite(sender, batch, check, next, false))
+                .map(batch -> codecs.submit(sender, () -> rewrite(sender, batch, rules, next, false))
                         .thenCompose(response -> response))
                 .toList();
     }
@@ -150,23 +152,40 @@ public final class BatchValidation {
      * the inner future is the result of {@code next}.
      */
     private <T> CompletableFuture<CompletableFuture<T>> rewrite(
-            Sender sender, ByteBuffer batch, Check check, Next<T> next, boolean onBulkThread) {
+            Sender sender, ByteBuffer batch, BatchRules rules, Next<T> next, boolean onBulkThread) {
         CompletableFuture<Void> awaited = capacity();
         if (!awaited.isDone()) {
             return awaited.thenComposeAsync(
-                    free -> rewrite(sender, batch, check, next, onBulkThread),
+                    free -> rewrite(sender, batch, rules, next, onBulkThread),
                     (onBulkThread ? bulk : codecs).executor());
         }
-        Result result = check.apply(batch, onBulkThread ? RecordBatch.MAX_UNCOMPRESSED_BYTES : ordinaryBytes(batch));
-        if (!onBulkThread && mayHaveStoppedEarly(batch, result)) {
-            return bulk.submit(sender.partition(), () -> rewrite(sender, batch, check, next, true));
+        Optional<Result> checked = onBulkThread
+                ? Optional.of(RecordBatchValidator.validate(batch, rules))
+                : rewriteIfOrdinary(batch, rules);
+        if (checked.isEmpty()) {
+            return bulk.submit(sender.partition(), () -> rewrite(sender, batch, rules, next, true));
         }
+        Result result = checked.get();
         int growth = result instanceof Valid valid ? Math.max(0, valid.batch().remaining() - batch.remaining()) : 0;
         CompletableFuture<T> response =
                 next.apply(List.of(batch), List.of(result)).get(0);
         account(growth);
         response.whenComplete((done, failure) -> account(-growth));
         return CompletableFuture.completedFuture(response);
+    }
+
+    /** Empty if the batch costs too much for a codec thread. */
+    private static Optional<Result> rewriteIfOrdinary(ByteBuffer batch, BatchRules rules) {
+        Optional<CodecAndLevel> target = RecordBatchValidator.recompression(batch, rules);
+        int maxBytes = ordinaryBytes(batch);
+        if (target.isPresent()) {
+            if (target.get().isSlow() || batch.remaining() > RecordBatch.DEFAULT_MAX_BYTES) {
+                return Optional.empty();
+            }
+            maxBytes = Math.min(maxBytes, RecordBatch.DEFAULT_MAX_BYTES);
+        }
+        return Optional.of(RecordBatchValidator.validate(batch, rules, maxBytes))
+                .filter(result -> !mayHaveStoppedEarly(batch, result));
     }
 
     /** The bytes that recompression has added to the batches in flight. */

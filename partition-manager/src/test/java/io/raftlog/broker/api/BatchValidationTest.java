@@ -9,12 +9,14 @@ import io.raftlog.record.CodecAndLevel;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
+import io.raftlog.record.RecordBatchValidator;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -22,13 +24,7 @@ import org.junit.jupiter.api.Test;
 class BatchValidationTest {
     private static final int VALUE_BYTES = 100_000;
     private static final BatchRules AS_SENT = BatchRules.upTo(RecordBatch.MAX_BYTES);
-    private static final BatchRules UNCOMPRESSED = new BatchRules(
-            RecordBatch.MAX_BYTES,
-            Integer.MAX_VALUE,
-            false,
-            false,
-            timestamp -> Optional.empty(),
-            Optional.of(CodecAndLevel.of(CompressionCodec.NONE)));
+    private static final BatchRules UNCOMPRESSED = storedAs(CodecAndLevel.of(CompressionCodec.NONE));
 
     private final Deque<Runnable> tasks = new ArrayDeque<>();
     private final Deque<Runnable> bulkTasks = new ArrayDeque<>();
@@ -100,6 +96,73 @@ class BatchValidationTest {
             runTasks();
             assertThat(forwarded).containsExactly(3L, 1L, 2L);
         }
+    }
+
+    @Test
+    void anExpensiveRecompressionDelaysOnlyTheLaterBatchesOfItsOwnSender() {
+        var gzip = CodecAndLevel.of(CompressionCodec.GZIP);
+        assertRunsOnABulkThread(noise(CompressionCodec.NONE, 1_000), new CodecAndLevel(CompressionCodec.GZIP, 9));
+        assertRunsOnABulkThread(noise(CompressionCodec.GZIP, 1_000), new CodecAndLevel(CompressionCodec.ZSTD, 22));
+        assertRunsOnABulkThread(noise(CompressionCodec.NONE, 1_000), new CodecAndLevel(CompressionCodec.LZ4, 8));
+        assertRunsOnABulkThread(noise(CompressionCodec.NONE, 1_100_000), gzip);
+        assertRunsOnABulkThread(noise(CompressionCodec.ZSTD, 1_100_000), gzip);
+    }
+
+    @Test
+    void anOrdinaryRecompressionAndABatchInTheTopicsCodecNeedNoBulkThread() {
+        send(0, 1, CompressionCodec.NONE, storedAs(CodecAndLevel.of(CompressionCodec.GZIP)));
+        send(0, 2, CompressionCodec.GZIP, storedAs(new CodecAndLevel(CompressionCodec.GZIP, 9)));
+
+        runTasks();
+
+        assertThat(forwarded).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void aSlowLevelAppliesOnlyToBatchesOfOrdinarySize() {
+        BatchRules slow = storedAs(new CodecAndLevel(CompressionCodec.ZSTD, 6));
+        BatchRules usual = storedAs(CodecAndLevel.of(CompressionCodec.ZSTD));
+        ByteBuffer small = noise(CompressionCodec.NONE, 100_000);
+        ByteBuffer large = noise(CompressionCodec.NONE, 1_100_000);
+
+        assertThat(RecordBatchValidator.validate(small, slow))
+                .isNotEqualTo(RecordBatchValidator.validate(small, usual));
+        assertThat(RecordBatchValidator.validate(large, slow)).isEqualTo(RecordBatchValidator.validate(large, usual));
+    }
+
+    private void assertRunsOnABulkThread(ByteBuffer batch, CodecAndLevel target) {
+        forwarded.clear();
+        pending.forEach(result -> result.complete("appended"));
+        var attacker = new Sender(partition(0).partition(), "attacker");
+        send(attacker, batch, storedAs(target));
+        send(attacker, batch(2, CompressionCodec.NONE), AS_SENT);
+        send(0, 3, CompressionCodec.GZIP, AS_SENT);
+
+        runTasks();
+        assertThat(forwarded).as("%s", target).containsExactly(3L);
+
+        bulkTasks.remove().run();
+        runTasks();
+        assertThat(forwarded).containsExactly(3L, 1L, 2L);
+    }
+
+    /** A batch with timestamp 1 and random text of two letters, which is slow to compress. */
+    private static ByteBuffer noise(CompressionCodec codec, int bytes) {
+        ByteBuffer value = ByteBuffer.allocate(bytes);
+        new Random(1).ints(bytes, 'a', 'c').forEach(letter -> value.put((byte) letter));
+        var builder = new RecordBatchBuilder(codec, 2 * bytes);
+        builder.tryAppend(1, null, value.flip(), List.of());
+        return builder.build(-1, (short) -1, -1);
+    }
+
+    private static BatchRules storedAs(CodecAndLevel target) {
+        return new BatchRules(
+                RecordBatch.MAX_BYTES,
+                Integer.MAX_VALUE,
+                false,
+                false,
+                timestamp -> Optional.empty(),
+                Optional.of(target));
     }
 
     private CompletableFuture<String> send(int partition, long timestamp, CompressionCodec codec, BatchRules rules) {

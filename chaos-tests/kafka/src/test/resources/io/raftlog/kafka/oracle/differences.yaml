@@ -97,6 +97,11 @@
   matches:
     - {api: Produce, field: '.*-negative_timestamp\b.*\.errorCode', kafka: UNKNOWN_SERVER_ERROR, raftlog: NONE, diverges: true}
 
+- subject: "`compression.*.level` for a batch with more than 1 MiB of records"
+  kafka: recompresses at that level
+  raftlog: recompresses at the codec's default level if the topic's level is slower
+  reason: one such batch could occupy a thread for minutes
+
 - subject: the delete horizon bit, and undefined bits, in a producer's batch
   kafka: stores them
   raftlog: clears them
