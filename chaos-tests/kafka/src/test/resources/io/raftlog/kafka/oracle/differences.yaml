@@ -342,7 +342,7 @@
 
 - subject: memory of groups
   kafka: has no limit
-  raftlog: returns `POLICY_VIOLATION` for new groups and members above `group.max.bytes`, which follows the heap, and for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks, where a task counts once for each of its source topics
+  raftlog: returns `POLICY_VIOLATION` for new groups and members above `group.max.bytes`, which follows the heap, and for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks, where a task counts once for each of its source topics. A subtopology id has at most 255 characters
   reason: members choose the size of their subscriptions and metadata
 
 - subject: "`group.initial.rebalance.delay.ms`, `consumer.assignment.interval.ms`"

@@ -58,7 +58,7 @@ final class GroupCapacity {
     private static final int MAX_PROTOCOL_BYTES = 1 << 20;
 
     /** An atomic write is one Raft entry. */
-    private static final int MAX_WRITE_BYTES = RaftGroupHandle.MAX_COMMAND_BYTES;
+    static final int MAX_WRITE_BYTES = RaftGroupHandle.MAX_COMMAND_BYTES;
 
     /** Bounds {@link LibraryGroups#taskInputs}, and so the tasks: an assignment of more could not be stored. */
     private static final int MAX_TASK_INPUTS = 100_000;
@@ -187,22 +187,20 @@ final class GroupCapacity {
         if (result.isAtomic()) {
             requireWritable(result.records());
         }
-        if (isScarce()) {
-            long growth = index.costs().growth(result.records());
-            if (growth > 0) {
-                requireBytes(growth, limits.hardLimitBytes());
-            }
+        long growth = index.costs().growth(result.records());
+        if (growth > 0) {
+            requireBytes(growth, limits.hardLimitBytes());
         }
     }
 
     /**
-     * Refuses records whose keys alone exceed the limit of a write. The runtime would first serialize them all, and
-     * each key repeats the group id, so a small request could take gigabytes.
+     * Refuses records that exceed the limit of a write. The runtime would first serialize them all, and they repeat
+     * the ids of groups and subtopologies, so a small request could take gigabytes.
      */
     private static void requireWritable(List<CoordinatorRecord> records) {
         long bytes = 0;
         for (CoordinatorRecord record : records) {
-            bytes += RecordCosts.keyBytes(record);
+            bytes += RecordCosts.serializedBytes(record);
             if (bytes > MAX_WRITE_BYTES) {
                 throw new RecordTooLargeException(
                         "the change has more than " + MAX_WRITE_BYTES + " bytes; change fewer partitions at a time");

@@ -2,6 +2,8 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.v1.NoteKey;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -50,6 +52,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     private final GroupCapacity capacity;
     /** The records of open transactions, by producer id. They are added to the index when their transaction commits. */
     private final GroupMaps<Long, ApiMessage, CoordinatorRecord> pending;
+    /** The same records by their key, so that a deletion does not visit every open transaction. */
+    private final GroupMaps<ApiMessage, Long, CoordinatorRecord> pendingByKey;
 
     private MetadataImage topics;
 
@@ -58,11 +62,12 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         Time time = Objects.requireNonNull(builder.time);
         topics = builder.topics;
         pending = new GroupMaps<>(registry);
+        pendingByKey = new GroupMaps<>(registry);
         index = new GroupIndex(registry, builder.waiters);
         deletedNotes = new DeletedGroupNotes(index);
         sessions = new SdkSessions(registry, builder.overrides);
         var history = new RebalanceHistory(index, time);
-        timer = new GroupTimer(Objects.requireNonNull(builder.timer), history, deletedNotes, sessions);
+        timer = new GroupTimer(Objects.requireNonNull(builder.timer), history, this::admit, sessions);
         library = (GroupCoordinatorShard) builder.library
                 .withTimer(timer)
                 .withExecutor(new GroupExecutor(Objects.requireNonNull(builder.executor), history, this::admit))
@@ -80,7 +85,29 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     /** Runs an operation, and {@linkplain #admit admits} its result. */
     <T> CoordinatorResult<T, CoordinatorRecord> write(
             Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
-        return admit(operation.apply(operations));
+        long joins = operations.guards().joins();
+        try {
+            return admit(operation.apply(operations));
+        } catch (RuntimeException refused) {
+            if (operations.guards().joins() != joins) {
+                releaseSnapshot();
+            }
+            throw refused;
+        }
+    }
+
+    /**
+     * The library builds a group before it returns the records of a join, and the latest snapshot keeps that group until
+     * a later write commits. So this schedules a write that changes nothing. Reverting to the snapshot would also undo
+     * the operations whose batch is still open.
+     */
+    private void releaseSnapshot() {
+        timer.scheduleIfAbsent(
+                "release-snapshot",
+                0,
+                TimeUnit.MILLISECONDS,
+                false,
+                () -> new CoordinatorResult<>(List.of(GroupNote.tombstone(NoteKey.getDefaultInstance()))));
     }
 
     /** Deletes the notes of the groups that a result deletes, and throws if there is no room for its records. */
@@ -140,6 +167,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 }
             } else {
                 pending.put(producerId, record.key(), record);
+                pendingByKey.put(record.key(), producerId, record);
                 index.costs().addPending(producerId, record);
             }
         }
@@ -150,11 +178,13 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
      * library does the same.
      */
     private void removePending(CoordinatorRecord removed) {
-        List.copyOf(pending.groups()).forEach(producerId -> removePending(producerId, removed.key()));
+        List.copyOf(pendingByKey.of(removed.key()).keySet())
+                .forEach(producerId -> removePending(producerId, removed.key()));
     }
 
     private void removePending(long producerId, ApiMessage key) {
         pending.remove(producerId, key);
+        pendingByKey.remove(key, producerId);
         index.costs().removePending(producerId, key);
     }
 
@@ -189,9 +219,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     }
 
     private Set<ApiMessage> pendingKeys() {
-        return pending.groups().stream()
-                .flatMap(producerId -> pending.of(producerId).keySet().stream())
-                .collect(Collectors.toSet());
+        return new HashSet<>(pendingByKey.groups());
     }
 
     /** Creates the shard when the runtime loads the group log. */

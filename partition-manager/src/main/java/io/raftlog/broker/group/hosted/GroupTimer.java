@@ -2,12 +2,17 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.HashSet;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
 
 /**
@@ -31,19 +36,20 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
 
     private final CoordinatorTimer<CoordinatorRecord> timer;
     private final RebalanceHistory history;
-    private final DeletedGroupNotes deletedNotes;
+    private final UnaryOperator<CoordinatorResult<Void, CoordinatorRecord>> admission;
     private final SdkSessions sessions;
     private final Set<String> longKeys = new HashSet<>();
     private long bytes;
 
+    /** @param admission returns the result to write, or throws if there is no room for it */
     GroupTimer(
             CoordinatorTimer<CoordinatorRecord> timer,
             RebalanceHistory history,
-            DeletedGroupNotes deletedNotes,
+            UnaryOperator<CoordinatorResult<Void, CoordinatorRecord>> admission,
             SdkSessions sessions) {
         this.timer = timer;
         this.history = history;
-        this.deletedNotes = deletedNotes;
+        this.admission = admission;
         this.sessions = sessions;
     }
 
@@ -56,7 +62,7 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
     public void schedule(
             String key, long delay, TimeUnit unit, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
         long delayMs = sdkSessionTimeoutMs(key).orElse(unit.toMillis(delay));
-        timer.schedule(key, delayMs, TimeUnit.MILLISECONDS, retry, track(key, operation));
+        timer.schedule(key, delayMs, TimeUnit.MILLISECONDS, retry, track(key, retry, operation));
     }
 
     @Override
@@ -67,13 +73,13 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
             boolean retry,
             long retryBackoff,
             TimeoutOperation<CoordinatorRecord> operation) {
-        timer.schedule(key, delay, unit, retry, retryBackoff, track(key, operation));
+        timer.schedule(key, delay, unit, retry, retryBackoff, track(key, retry, operation));
     }
 
     @Override
     public void scheduleIfAbsent(
             String key, long delay, TimeUnit unit, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
-        timer.scheduleIfAbsent(key, delay, unit, retry, track(key, operation));
+        timer.scheduleIfAbsent(key, delay, unit, retry, track(key, retry, operation));
     }
 
     @Override
@@ -87,14 +93,24 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
         return timer.isScheduled(key);
     }
 
-    /** Counts a timeout until it fires, and adds the notes to its result. */
-    private TimeoutOperation<CoordinatorRecord> track(String key, TimeoutOperation<CoordinatorRecord> operation) {
+    /** Counts a timeout until it fires, adds the notes to its result, and admits it. */
+    private TimeoutOperation<CoordinatorRecord> track(
+            String key, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
         if (key.length() > ORDINARY_KEY_CHARS && longKeys.add(key)) {
             bytes += BYTES_PER_KEY_CHAR * key.length();
         }
         return () -> {
             release(key);
-            return deletedNotes.clear(history.note(operation.generateRecords(), triggerOf(key)));
+            var result = history.note(operation.generateRecords(), triggerOf(key));
+            try {
+                return admission.apply(result);
+            } catch (RequestException | RecordTooLargeException refused) {
+                if (retry) {
+                    throw refused;
+                }
+                // The runtime would drop the result too, but log an error. The next heartbeat gets the refusal.
+                return new CoordinatorResult<>(List.of());
+            }
         };
     }
 

@@ -40,6 +40,9 @@ final class HeartbeatValidator {
     /** A chain of the most subtopologies takes a fifth of this. */
     private static final long MAX_TOPOLOGY_STEPS = 5_000_000;
 
+    /** The assignor compares these ids for each task. Kafka Streams uses small numbers. */
+    private static final int MAX_SUBTOPOLOGY_ID_CHARS = 255;
+
     private HeartbeatValidator() {}
 
     /** @param assignors the names of the coordinator's assignors */
@@ -86,6 +89,9 @@ final class HeartbeatValidator {
         require(
                 steps(subtopologies) <= MAX_TOPOLOGY_STEPS,
                 "the topology connects too many source and repartition topics: split it");
+        require(
+                subtopologies.stream().allMatch(one -> one.subtopologyId().length() <= MAX_SUBTOPOLOGY_ID_CHARS),
+                "a subtopology id has at most " + MAX_SUBTOPOLOGY_ID_CHARS + " characters: shorten it");
         subtopologies.stream().flatMap(HeartbeatValidator::topics).forEach(HeartbeatValidator::validateTopic);
         requireSupported(request, subtopologies);
         requireNotBlank(request.memberId(), "member id");
@@ -101,6 +107,10 @@ final class HeartbeatValidator {
                     .flatMap(subtopology -> subtopology.stateChangelogTopics().stream())
                     .forEach(HeartbeatValidator::validateChangelog);
             validateStructure(subtopologies);
+            require(
+                    RecordCosts.size(request.topology(), request.highestSupportedVersion())
+                            <= GroupCapacity.MAX_WRITE_BYTES,
+                    "a topology has at most " + GroupCapacity.MAX_WRITE_BYTES + " bytes: split it");
         } else {
             require(
                     tasks.map(Objects::isNull).distinct().count() == 1,

@@ -29,6 +29,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -132,15 +133,16 @@ public final class KafkaGroups {
             return CompletableFuture.completedFuture(
                     new JoinGroupResponseData().setMemberId(request.memberId()).setErrorCode(invalid.code()));
         }
-        if (request.groupInstanceId() != null) {
-            request.setRebalanceTimeoutMs(Math.max(MIN_STATIC_REBALANCE_TIMEOUT_MS, request.rebalanceTimeoutMs()));
-        }
         // The library would count a repeated protocol as the support of another member, and then find no common one.
         Set<String> protocols = new HashSet<>();
         request.protocols().removeIf(protocol -> !protocols.add(protocol.name()));
         CompletableFuture<JoinGroupResponseData> joined = new CompletableFuture<>();
         submit("join", operations -> {
                     operations.guards().validateJoin(request);
+                    if (operations.guards().isStatic(request)) {
+                        request.setRebalanceTimeoutMs(
+                                Math.max(MIN_STATIC_REBALANCE_TIMEOUT_MS, request.rebalanceTimeoutMs()));
+                    }
                     operations.capacity().requireRoomForJoin(context.clientId(), request);
                     return operations.applyKafkaRequest(
                             request.groupId(),
@@ -644,7 +646,9 @@ public final class KafkaGroups {
             // The coordinator was closed meanwhile. The Kafka library would report a fatal UNKNOWN_SERVER_ERROR.
             return new ApiError(Errors.NOT_COORDINATOR);
         }
-        return CoordinatorOperationExceptionHelper.handleOperationException(
+        ApiError error = CoordinatorOperationExceptionHelper.handleOperationException(
                 "a request of a Kafka client", "", cause, ApiError::new, LOG);
+        // The library drops the reason of this refusal.
+        return cause instanceof RecordTooLargeException ? new ApiError(error.error(), cause.getMessage()) : error;
     }
 }

@@ -45,11 +45,17 @@ final class LibraryGuards {
     private final GroupCoordinatorShard library;
     private final LibraryGroups groups;
     private final Supplier<MetadataImage> image;
+    private long joins;
 
     LibraryGuards(GroupCoordinatorShard library, Supplier<MetadataImage> image) {
         this.image = image;
         this.library = library;
         this.groups = new LibraryGroups(library);
+    }
+
+    /** The number of joins to consumer groups and streams groups that have reached the library. */
+    long joins() {
+        return joins;
     }
 
     void validateJoin(JoinGroupRequestData request) {
@@ -68,6 +74,20 @@ final class LibraryGuards {
         }
     }
 
+    /** Whether a join is that of a static member. Such a member stays static if it rejoins without its instance id. */
+    boolean isStatic(JoinGroupRequestData request) {
+        Group group = groups.find(request.groupId());
+        String id = request.memberId();
+        return request.groupInstanceId() != null
+                || (group instanceof ClassicGroup classic
+                        && classic.hasMember(id)
+                        && classic.member(id).isStaticMember())
+                // A consumer group can become a classic group again.
+                || (group instanceof ConsumerGroup modern
+                        && modern.hasMember(id)
+                        && modern.getOrMaybeCreateMember(id, false).instanceId() != null);
+    }
+
     CoordinatorResult<ConsumerGroupHeartbeatResponseData, CoordinatorRecord> consumerHeartbeat(
             AuthorizableRequestContext context, ConsumerGroupHeartbeatRequestData request) {
         if (request.memberEpoch() == 0
@@ -77,6 +97,7 @@ final class LibraryGuards {
             requireValidAssignments(group);
         }
         requireRoomForPattern(request);
+        joins += request.memberEpoch() == 0 ? 1 : 0;
         return library.consumerGroupHeartbeat(context, request);
     }
 
@@ -148,6 +169,7 @@ final class LibraryGuards {
      */
     CoordinatorResult<StreamsGroupHeartbeatResult, CoordinatorRecord> streamsHeartbeat(
             AuthorizableRequestContext context, StreamsGroupHeartbeatRequestData request) {
+        joins += request.memberEpoch() == 0 ? 1 : 0;
         try {
             return library.streamsGroupHeartbeat(context, request);
         } catch (RuntimeException first) {

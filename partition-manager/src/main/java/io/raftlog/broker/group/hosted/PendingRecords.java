@@ -5,9 +5,11 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,9 @@ final class PendingRecords {
 
     /** The pending records by producer id, then by the key of the record. */
     private final Map<Long, Map<ByteBuffer, Pending>> open = new HashMap<>();
+
+    /** The producers that have a pending record for each key, so that a write does not visit every transaction. */
+    private final Map<ByteBuffer, Set<Long>> producers = new HashMap<>();
 
     private long nextOrder;
 
@@ -79,6 +84,9 @@ final class PendingRecords {
     void restore(GroupRecord wrapped) {
         open.computeIfAbsent(producerId(wrapped.key()), none -> new LinkedHashMap<>())
                 .put(keyOf(wrapped.key()), new Pending(wrapped.key(), wrapped.value(), nextOrder++));
+        producers
+                .computeIfAbsent(keyOf(wrapped.key()), none -> new HashSet<>(2))
+                .add(producerId(wrapped.key()));
     }
 
     /**
@@ -90,7 +98,7 @@ final class PendingRecords {
      */
     List<GroupRecord> replace(GroupRecord later) {
         List<GroupRecord> removed = new ArrayList<>();
-        for (Map<ByteBuffer, Pending> records : open.values()) {
+        for (Map<ByteBuffer, Pending> records : transactionsWith(later.key())) {
             if (later.value() != null) {
                 records.computeIfPresent(
                         later.key(), (same, pending) -> new Pending(pending.wrapped(), null, pending.order()));
@@ -98,7 +106,14 @@ final class PendingRecords {
                 removed.add(new GroupRecord(records.remove(later.key()).wrapped(), null));
             }
         }
+        if (later.value() == null) {
+            producers.remove(later.key());
+        }
         return removed;
+    }
+
+    private List<Map<ByteBuffer, Pending>> transactionsWith(ByteBuffer key) {
+        return producers.getOrDefault(key, Set.of()).stream().map(open::get).toList();
     }
 
     /**
@@ -110,6 +125,7 @@ final class PendingRecords {
         Map<ByteBuffer, Pending> records = open.remove(producerId);
         if (records != null) {
             records.forEach((key, pending) -> {
+                producers.computeIfPresent(key, (same, ids) -> ids.remove(producerId) && ids.isEmpty() ? null : ids);
                 if (committed && pending.value() != null) {
                     ended.addAll(commit(key, pending));
                 }
@@ -128,7 +144,7 @@ final class PendingRecords {
      * the same key are appended again after the moved record.
      */
     private List<GroupRecord> commit(ByteBuffer key, Pending pending) {
-        List<GroupRecord> later = open.values().stream()
+        List<GroupRecord> later = transactionsWith(key).stream()
                 .flatMap(records -> Stream.ofNullable(records.get(key)))
                 .filter(other -> other.order() > pending.order())
                 .sorted(Comparator.comparingLong(Pending::order))

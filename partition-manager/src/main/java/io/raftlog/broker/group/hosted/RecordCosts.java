@@ -3,6 +3,7 @@ package io.raftlog.broker.group.hosted;
 import io.raftlog.broker.config.GroupLimits;
 import java.util.List;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataValue;
@@ -122,12 +123,20 @@ final class RecordCosts {
         return value instanceof GroupMetadataValue ? bytes : bytes + NUMBER_EXPANSION * valueBytes;
     }
 
-    /** The size of a record's serialized key. */
-    static long keyBytes(CoordinatorRecord record) {
+    /** The size of a record's serialized key and value. */
+    static long serializedBytes(CoordinatorRecord record) {
+        return keyBytes(record)
+                + (record.value() == null
+                        ? 0
+                        : size(record.value().message(), record.value().version()));
+    }
+
+    private static long keyBytes(CoordinatorRecord record) {
         return size(record.key(), record.key().highestSupportedVersion());
     }
 
-    private static long size(ApiMessage message, short version) {
+    /** The size of a serialized message, or 0 if a string in it is too long. */
+    static long size(Message message, short version) {
         try {
             return message.size(new ObjectSerializationCache(), version);
         } catch (RuntimeException tooLong) {

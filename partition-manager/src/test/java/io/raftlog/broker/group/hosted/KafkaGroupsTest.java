@@ -107,8 +107,9 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         assertThat(join("classic", 500)).isEqualTo(Errors.NONE);
     }
 
-    @Test
-    void theRebalanceTimerOfAStaticMemberRunsForAtLeastASecond() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theRebalanceTimerOfAStaticMemberRunsForAtLeastASecond(boolean rejoinsWithoutInstanceId) {
         var protocols = new JoinGroupRequestProtocolCollection();
         protocols.add(new JoinGroupRequestProtocol().setName("p").setMetadata(new byte[0]));
         var request = new JoinGroupRequestData()
@@ -122,6 +123,15 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         groups.settle();
         groups.advance(500);
         var member = groups.await(joined);
+        if (rejoinsWithoutInstanceId) {
+            var rejoin = request.duplicate()
+                    .setMemberId(member.memberId())
+                    .setGroupInstanceId(null)
+                    .setRebalanceTimeoutMs(0);
+            // Other metadata starts a rebalance.
+            rejoin.protocols().find("p").setMetadata(new byte[1]);
+            member = groups.await(kafka.join(context(ApiKeys.JOIN_GROUP, (short) 5), rejoin));
+        }
 
         // The timer removes a member that has not synced.
         groups.advance(400);
