@@ -23,7 +23,8 @@ import java.util.function.BiFunction;
  * partition in order. Only small, uncompressed batches are validated on the calling thread.
  *
  * <p>On the codec threads, a batch may cost only in proportion to its size as sent. A batch that expands more is
- * validated again on the bulk threads, so compression bombs do not delay ordinary batches. Compressing costs far more than decompressing, so a batch that is recompressed at a slow level, or from more than 1 MiB, goes there too.
+ * validated again on the bulk threads, so compression bombs do not delay ordinary batches. Compressing costs far more
+ * than decompressing, so a batch that is recompressed at a slow level, or from more than 1 MiB, goes there too.
  *
  * <p>Thread-safe.
  */
@@ -58,7 +59,8 @@ public final class BatchValidation {
 
     /**
      * @param codecs decompresses and compresses ordinary batches
-     * @param bulk does the same for batches that expand much or are slow to compress; each of its threads holds one batch at a time
+     * @param bulk does the same for batches that expand much or are slow to compress; each of its threads holds
+     *     one batch at a time
      * @param maxGrowthBytes the limit on the bytes that recompression adds to in-flight batches; above it, further
      *     batches wait. The limit is needed because connections count only the received size, and a batch can expand a
      *     thousandfold

@@ -21,7 +21,8 @@ final class PurgePlan {
      * @param closed the closed files, oldest first
      * @param checkpoint the last entry included in the durable checkpoint; later entries are never purged
      * @param neededFrom the first entry that a member may still need, to be sent or for Raft's consistency check.
-     *     Entries from this index on are retained up to a total size of {@code lagBytes}, in at most {@link #MAX_LAG_FILES} files
+     *     Entries from this index on are retained up to a total size of {@code lagBytes}, in at most
+     *     {@link #MAX_LAG_FILES} files
      * @param lagBytes the maximum number of bytes retained for lagging members
      * @return last entry to purge, inclusive; empty if there is none
      */
