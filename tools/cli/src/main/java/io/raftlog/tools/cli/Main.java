@@ -43,7 +43,9 @@ public final class Main {
         try {
             requireDecodable(stdio, arguments);
             StringWriter help = new StringWriter();
-            int exitCode = commandLine(root).setOut(new PrintWriter(help)).execute(arguments);
+            // Users and packaging scripts try --version first.
+            String[] command = List.of(arguments).equals(List.of("--version")) ? new String[] {"version"} : arguments;
+            int exitCode = commandLine(root).setOut(new PrintWriter(help)).execute(command);
             stdio.out().write(help.toString().getBytes(StandardCharsets.UTF_8));
             // Flush even after a failure, because the command may have buffered some output.
             stdio.out().flush();

@@ -71,6 +71,12 @@ class MainTest {
     }
 
     @Test
+    void theVersionIsAnOptionToo() {
+        assertThat(run.run("--version")).isZero();
+        assertThat(run.stdout()).startsWith("raftlog ");
+    }
+
+    @Test
     void globalOptionsWorkBeforeAndAfterTheCommand() {
         assertThat(run.run("-o", "json", "version")).isZero();
         assertThat(run.run("version", "-o", "json")).isZero();
