@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
+import org.slf4j.LoggerFactory;
 
 /**
  * A zip archive whose parts are collected concurrently. A part that fails or misses the deadline is listed in
@@ -45,6 +46,8 @@ final class Bundle {
 
     /** @param timeout the time for all parts together, from now */
     Bundle(Duration timeout) {
+        // SLF4J warns on standard error if several threads initialize it at once.
+        LoggerFactory.getILoggerFactory();
         this.timeout = timeout;
         this.deadlineNanos = System.nanoTime() + timeout.toNanos();
     }
