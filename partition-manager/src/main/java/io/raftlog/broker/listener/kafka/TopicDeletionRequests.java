@@ -1,11 +1,16 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.TopicHandler;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.TopicRules;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -27,9 +32,23 @@ import org.jspecify.annotations.Nullable;
 final class TopicDeletionRequests {
     private final KafkaBackend backend;
 
-    private record Target(@Nullable String name, Uuid id) {
+    private record Target(@Nullable String name, Uuid id) implements Comparable<Target> {
+        /** Without an order, names with equal hash codes would take quadratic time. */
+        private static final Comparator<Target> ORDER = Comparator.comparing(
+                        Target::name, Comparator.nullsFirst(Comparator.<String>naturalOrder()))
+                .thenComparing(Target::id);
+
+        @Override
+        public int compareTo(Target other) {
+            return ORDER.compare(this, other);
+        }
+
         boolean hasId() {
             return !id.equals(Uuid.ZERO_UUID);
+        }
+
+        boolean isIn(MetadataImage image) {
+            return (name == null ? image.topic(KafkaBackend.uuid(id)) : image.topic(name)).isPresent();
         }
 
         boolean isWellFormed() {
@@ -67,14 +86,21 @@ final class TopicDeletionRequests {
         }
         distinct.addAll(duplicates);
         entries.addAll(distinct);
+        // One barrier serves all unknown topics. Barriers are paced, so one for each would take minutes.
+        MetadataImage local = backend.metadata().image();
+        CompletableFuture<MetadataImage> image = wellFormed.stream().allMatch(target -> target.isIn(local))
+                ? CompletableFuture.completedFuture(local)
+                : backend.metadata().freshImage();
         return ApiResults.forEach(
                         entries,
-                        target -> ApiResults.attempt(() -> delete(target, duplicates), error -> refused(target, error)))
+                        target -> ApiResults.attempt(
+                                () -> delete(target, duplicates, image), error -> refused(target, error)))
                 .thenApply(results -> new DeleteTopicsResponseData()
                         .setResponses(new DeletableTopicResultCollection(results.iterator())));
     }
 
-    private CompletableFuture<DeletableTopicResult> delete(Target target, Set<Target> duplicates) {
+    private CompletableFuture<DeletableTopicResult> delete(
+            Target target, Set<Target> duplicates, CompletableFuture<MetadataImage> image) {
         if (!target.isWellFormed()) {
             throw new InvalidRequestException("a topic is deleted either by its name or by its id");
         } else if (duplicates.contains(target)) {
@@ -82,7 +108,16 @@ final class TopicDeletionRequests {
         }
         TopicHandler handler = backend.handlers().topics();
         String name = target.name();
-        return (name == null ? handler.delete(KafkaBackend.uuid(target.id())) : handler.delete(name, false))
+        return image.thenCompose(current -> {
+                    if (name != null) {
+                        return handler.delete(
+                                backend.metadata().requireTopic(name, current).name(), false);
+                    }
+                    UUID id = KafkaBackend.uuid(target.id());
+                    return target.isIn(current)
+                            ? handler.delete(id)
+                            : new RequestException(TopicRules.unknownTopicId(id)).toFuture();
+                })
                 .thenApply(topic ->
                         new DeletableTopicResult().setName(topic.name()).setTopicId(KafkaBackend.uuid(topic.id())));
     }
