@@ -10,6 +10,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -119,6 +120,17 @@ public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection
             valuesList().remove(position);
         }
         return position >= 0;
+    }
+
+    /** Takes linear time, unlike removals through an iterator. */
+    @Override
+    public final boolean removeIf(Predicate<? super E> filter) {
+        index = null;
+        return values.removeIf(element -> {
+            boolean removed = filter.test(element);
+            link(element, removed ? INVALID_INDEX : LINKED);
+            return removed;
+        });
     }
 
     public final void moveToEnd(E element) {

@@ -71,7 +71,7 @@ class KeyedListProperties {
 
     /** Fails if a new version of Kafka adds a member, which its other classes would then miss. */
     @Example
-    void theReplacementsAreInEffectAndHaveTheSamePublicMembers() throws ClassNotFoundException {
+    void theReplacementsAreInEffectAndHaveAllPublicMembers() throws ClassNotFoundException {
         for (Class<?> own : List.of(
                 ImplicitLinkedHashCollection.class,
                 ImplicitLinkedHashCollection.Element.class,
@@ -79,7 +79,7 @@ class KeyedListProperties {
             Class<?> original = KAFKA.loadClass(own.getName());
 
             assertThat(location(own).getPath()).isNotEqualTo(location(original).getPath());
-            assertThat(members(own)).containsExactlyInAnyOrderElementsOf(members(original));
+            assertThat(members(own)).containsAll(members(original));
         }
     }
 
