@@ -55,7 +55,7 @@ public final class TransactionGate {
     /** The heap of a waiting batch's futures and timer. */
     private static final int WAITER_BYTES = 1024;
 
-    /** Bounds the batches that arrive before the first ones are shed. */
+    /** Bounds the batches that arrive before the first ones are shed. Unknown producers get only half of the places. */
     static final int MAX_WAITING_BATCHES = 8_192;
 
     private static final Duration SHED_DELAY = Duration.ofMillis(250);
@@ -151,7 +151,8 @@ public final class TransactionGate {
                 return known.get();
             }
         }
-        if (waitingBatches.get() >= MAX_WAITING_BATCHES) {
+        boolean isKnown = images.transactions().ofProducer(producerId).isPresent();
+        if (waitingBatches.get() >= (isKnown ? MAX_WAITING_BATCHES : MAX_WAITING_BATCHES / 2)) {
             return new RequestException(OVERLOADED).toFuture();
         }
         long ticket = tickets.incrementAndGet();

@@ -84,15 +84,16 @@ class TransactionGateTest {
     }
 
     @Test
-    void theNumberOfWaitingBatchesIsBoundedAndOpenTransactionsDoNotWait() {
-        enlist(partition);
+    void theNumberOfWaitingBatchesIsBoundedAndInventedProducersLeaveRoomForKnownOnes() {
         // These producer ids have the same hash code.
         var flood = LongStream.rangeClosed(1, 2 * TransactionGate.MAX_WAITING_BATCHES)
                 .mapToObj(half -> gate.number("", half << 32 | half, (short) 0, partition, 61))
                 .toList();
 
-        assertThat(flood).filteredOn(batch -> !batch.isDone()).hasSize(TransactionGate.MAX_WAITING_BATCHES);
-        assertThat(write(producer.epoch(), 1)).containsExactly(0);
+        assertThat(flood).filteredOn(batch -> !batch.isDone()).hasSize(TransactionGate.MAX_WAITING_BATCHES / 2);
+        List<Integer> admitted = write(producer.epoch(), 1);
+        enlist(partition);
+        assertThat(admitted).containsExactly(0);
 
         List.copyOf(timeouts).forEach(Runnable::run);
         assertThat(gate.number("", -2, (short) 0, partition, 61)).isNotDone();

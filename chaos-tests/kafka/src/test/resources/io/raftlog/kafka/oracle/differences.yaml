@@ -102,6 +102,11 @@
   raftlog: recompresses at the codec's default level if the topic's level is slower
   reason: one such batch could occupy a thread for minutes
 
+- subject: more than 4 MiB of batches that wait for their partitions to be added to transactions
+  kafka: lets them wait for the transaction coordinator
+  raftlog: returns `NOT_ENOUGH_REPLICAS`, which clients retry, to those that have waited for a quarter to half a second
+  reason: batches of invented producers would hold the node's memory for requests
+
 - subject: the delete horizon bit, and undefined bits, in a producer's batch
   kafka: stores them
   raftlog: clears them
