@@ -55,7 +55,7 @@ final class BrokerSettings implements ConfigResources {
     }
 
     @Override
-    public CompletableFuture<List<Setting>> describe(String name) {
+    public CompletableFuture<List<Setting>> describe(String name, RequestMetadata metadata) {
         if (name.isEmpty()) {
             return CompletableFuture.completedFuture(List.of());
         }
@@ -139,7 +139,8 @@ final class BrokerSettings implements ConfigResources {
      * brokers after each reassignment.
      */
     @Override
-    public CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly) {
+    public CompletableFuture<?> alter(
+            String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
         if (!name.isEmpty()) {
             requireThisNode(name, backend);
         }

@@ -15,7 +15,7 @@ final class ClientMetricsSettings implements ConfigResources {
     }
 
     @Override
-    public CompletableFuture<List<Setting>> describe(String name) {
+    public CompletableFuture<List<Setting>> describe(String name, RequestMetadata metadata) {
         if (name.isEmpty()) {
             throw new InvalidRequestException("the resource has no name");
         }
@@ -23,7 +23,8 @@ final class ClientMetricsSettings implements ConfigResources {
     }
 
     @Override
-    public CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly) {
+    public CompletableFuture<?> alter(
+            String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
         throw new InvalidRequestException("raftlog collects no metrics of clients");
     }
 }

@@ -1,6 +1,5 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.listener.kafka.ConfigChange.Operation;
@@ -49,12 +48,12 @@ final class ConfigRequests {
 
     private final Map<ConfigResource.Type, ConfigResources> types = new EnumMap<>(ConfigResource.Type.class);
 
-    private final Api api;
+    private final KafkaBackend backend;
 
     private record Resource(byte type, String name) {}
 
     ConfigRequests(KafkaBackend backend) {
-        this.api = backend.api();
+        this.backend = backend;
         types.put(ConfigResource.Type.TOPIC, new TopicSettings(backend));
         types.put(ConfigResource.Type.BROKER, new BrokerSettings(backend));
         types.put(ConfigResource.Type.BROKER_LOGGER, new LoggerSettings(backend));
@@ -128,17 +127,18 @@ final class ConfigRequests {
                     Errors.POLICY_VIOLATION,
                     "describe at most " + MAX_DESCRIBED_GROUPS + " groups in one request");
         }
-        return ApiResults.forEach(resources, resource -> describe(resource, request))
+        var metadata = new RequestMetadata(backend.metadata());
+        return ApiResults.forEach(resources, resource -> describe(resource, request, metadata))
                 .thenApply(results -> new DescribeConfigsResponseData().setResults(results));
     }
 
     private CompletableFuture<DescribeConfigsResult> describe(
-            DescribeConfigsResource resource, DescribeConfigsRequestData request) {
+            DescribeConfigsResource resource, DescribeConfigsRequestData request, RequestMetadata metadata) {
         Set<String> keys =
                 resource.configurationKeys() == null ? Set.of() : new HashSet<>(resource.configurationKeys());
         return ApiResults.attempt(
                 () -> ofType(resource.resourceType())
-                        .describe(resource.resourceName())
+                        .describe(resource.resourceName(), metadata)
                         .thenApply(settings -> result(resource)
                                 .setConfigs(settings.stream()
                                         .filter(setting -> keys.isEmpty() || keys.contains(setting.name()))
@@ -190,6 +190,7 @@ final class ConfigRequests {
             Caller caller, IncrementalAlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
+        var metadata = new RequestMetadata(backend.metadata());
         return ApiResults.forEach(
                         request.resources(),
                         entry -> alter(
@@ -197,7 +198,8 @@ final class ConfigRequests {
                                         new Resource(entry.resourceType(), entry.resourceName()),
                                         duplicates,
                                         () -> change(entry),
-                                        request.validateOnly())
+                                        request.validateOnly(),
+                                        metadata)
                                 .thenApply(
                                         error -> new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
                                                 .setResourceType(entry.resourceType())
@@ -218,6 +220,7 @@ final class ConfigRequests {
     private CompletableFuture<AlterConfigsResponseData> replace(Caller caller, AlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
+        var metadata = new RequestMetadata(backend.metadata());
         return ApiResults.forEach(
                         request.resources(),
                         entry -> alter(
@@ -225,7 +228,8 @@ final class ConfigRequests {
                                         new Resource(entry.resourceType(), entry.resourceName()),
                                         duplicates,
                                         () -> change(entry),
-                                        request.validateOnly())
+                                        request.validateOnly(),
+                                        metadata)
                                 .thenApply(error -> new AlterConfigsResponseData.AlterConfigsResourceResponse()
                                         .setResourceType(entry.resourceType())
                                         .setResourceName(entry.resourceName())
@@ -247,7 +251,8 @@ final class ConfigRequests {
             Resource resource,
             Set<Resource> duplicates,
             Supplier<ConfigChange> change,
-            boolean validateOnly) {
+            boolean validateOnly,
+            RequestMetadata metadata) {
         if (duplicates.contains(resource)) {
             return CompletableFuture.completedFuture(
                     new ApiError(Errors.INVALID_REQUEST, "the request names this resource more than once"));
@@ -258,10 +263,10 @@ final class ConfigRequests {
                     // start.
                     if (resource.type() == ConfigResource.Type.TOPIC.id()) {
                         RequestException.throwIfPresent(
-                                api.admit(caller, Permission.Operation.ALTER_CONFIGS.topic(resource.name())));
+                                backend.api().admit(caller, Permission.Operation.ALTER_CONFIGS.topic(resource.name())));
                     }
                     return ofType(resource.type())
-                            .alter(resource.name(), change.get(), validateOnly)
+                            .alter(resource.name(), change.get(), validateOnly, metadata)
                             .thenApply(done -> ApiError.NONE);
                 },
                 error -> error);

@@ -36,8 +36,8 @@ interface ConfigResources {
     CompletableFuture<? extends Collection<String>> names();
 
     /** All settings of a resource, defaults included. */
-    CompletableFuture<List<Setting>> describe(String name);
+    CompletableFuture<List<Setting>> describe(String name, RequestMetadata metadata);
 
     /** Applies the change atomically. */
-    CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly);
+    CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata);
 }

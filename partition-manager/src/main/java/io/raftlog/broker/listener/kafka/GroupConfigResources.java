@@ -37,7 +37,7 @@ final class GroupConfigResources implements ConfigResources {
     }
 
     @Override
-    public CompletableFuture<List<Setting>> describe(String groupId) {
+    public CompletableFuture<List<Setting>> describe(String groupId, RequestMetadata metadata) {
         requireName(groupId);
         Map<String, String> set = backend.metadata().image().groupConfigs().of(groupId);
         AbstractConfig node = settings.coordinatorConfig();
@@ -66,8 +66,9 @@ final class GroupConfigResources implements ConfigResources {
     }
 
     @Override
-    public CompletableFuture<?> alter(String groupId, ConfigChange change, boolean validateOnly) {
-        return backend.metadata().freshImage().thenCompose(image -> alter(groupId, change, image, validateOnly));
+    public CompletableFuture<?> alter(
+            String groupId, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
+        return metadata.freshImage().thenCompose(image -> alter(groupId, change, image, validateOnly));
     }
 
     private CompletableFuture<?> alter(String groupId, ConfigChange change, MetadataImage image, boolean validateOnly) {

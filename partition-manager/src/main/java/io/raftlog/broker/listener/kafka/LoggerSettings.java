@@ -38,7 +38,7 @@ final class LoggerSettings implements ConfigResources {
     }
 
     @Override
-    public CompletableFuture<List<Setting>> describe(String name) {
+    public CompletableFuture<List<Setting>> describe(String name, RequestMetadata metadata) {
         BrokerSettings.requireThisNode(name, backend);
         return CompletableFuture.completedFuture(loggers().entrySet().stream()
                 .map(logger -> new Setting(
@@ -53,7 +53,8 @@ final class LoggerSettings implements ConfigResources {
     }
 
     @Override
-    public CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly) {
+    public CompletableFuture<?> alter(
+            String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
         if (change.replacesAll()) {
             throw new InvalidRequestException("only IncrementalAlterConfigs changes loggers");
         }

@@ -86,21 +86,17 @@ final class TopicDeletionRequests {
         }
         distinct.addAll(duplicates);
         entries.addAll(distinct);
-        // One barrier serves all unknown topics. Barriers are paced, so one for each would take minutes.
-        MetadataImage local = backend.metadata().image();
-        CompletableFuture<MetadataImage> image = wellFormed.stream().allMatch(target -> target.isIn(local))
-                ? CompletableFuture.completedFuture(local)
-                : backend.metadata().freshImage();
+        var metadata = new RequestMetadata(backend.metadata());
         return ApiResults.forEach(
                         entries,
                         target -> ApiResults.attempt(
-                                () -> delete(target, duplicates, image), error -> refused(target, error)))
+                                () -> delete(target, duplicates, metadata), error -> refused(target, error)))
                 .thenApply(results -> new DeleteTopicsResponseData()
                         .setResponses(new DeletableTopicResultCollection(results.iterator())));
     }
 
     private CompletableFuture<DeletableTopicResult> delete(
-            Target target, Set<Target> duplicates, CompletableFuture<MetadataImage> image) {
+            Target target, Set<Target> duplicates, RequestMetadata metadata) {
         if (!target.isWellFormed()) {
             throw new InvalidRequestException("a topic is deleted either by its name or by its id");
         } else if (duplicates.contains(target)) {
@@ -108,7 +104,8 @@ final class TopicDeletionRequests {
         }
         TopicHandler handler = backend.handlers().topics();
         String name = target.name();
-        return image.thenCompose(current -> {
+        return metadata.image(target::isIn)
+                .thenCompose(current -> {
                     if (name != null) {
                         return handler.delete(
                                 backend.metadata().requireTopic(name, current).name(), false);

@@ -43,9 +43,11 @@ final class TopicSettings implements ConfigResources {
     }
 
     @Override
-    public CompletableFuture<List<Setting>> describe(String name) {
+    public CompletableFuture<List<Setting>> describe(String name, RequestMetadata metadata) {
         RequestException.throwIfPresent(Names.check("topic name", name));
-        return backend.metadata().topic(name).thenApply(topic -> of(topic.configs(), topic.replicationFactor()));
+        return metadata.image(local -> local.topic(name).isPresent())
+                .thenApply(image -> backend.metadata().requireTopic(name, image))
+                .thenApply(topic -> of(topic.configs(), topic.replicationFactor()));
     }
 
     /** All configs of a topic with these overrides, sorted by name. */
@@ -83,13 +85,13 @@ final class TopicSettings implements ConfigResources {
     }
 
     @Override
-    public CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly) {
+    public CompletableFuture<?> alter(
+            String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
         if (name.isEmpty()) {
             throw new InvalidRequestException("the topic has no name");
         }
-        CompletableFuture<MetadataImage> image = change.isRelative()
-                ? backend.metadata().freshImage()
-                : backend.metadata().imageWith(List.of(name));
+        CompletableFuture<MetadataImage> image = metadata.image(
+                local -> !change.isRelative() && local.topic(name).isPresent());
         return image.thenCompose(current ->
                 backend.handlers().topics().alter(topicChange(name, change, validateOnly, current), List.of()));
     }

@@ -9,12 +9,19 @@ import io.raftlog.broker.config.NodeStartException;
 import java.net.InetAddress;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
@@ -26,15 +33,23 @@ import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AlterConfigsRequest;
+import org.apache.kafka.common.requests.DeleteTopicsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.OffsetsForLeaderEpochRequest;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests that equal or colliding entries do not multiply the work of a request. */
+/** Tests that equal, colliding or unknown entries do not multiply the work of a request. */
 class RepeatedEntriesTest {
     private static final int ENTRIES = 100;
+    private static final int UNKNOWN_TOPICS = 250;
     private static final int REFUSED = ENTRIES - 1 - Duplicates.MAX_REPEATED_PARTITIONS;
 
     @Test
@@ -59,6 +74,44 @@ class RepeatedEntriesTest {
 
         assertThat(send(new OffsetsForLeaderEpochRequest(request, (short) 4)).errorCounts())
                 .containsEntry(Errors.INVALID_REQUEST, REFUSED);
+    }
+
+    /** The node's time stands still, so a second barrier would never start. */
+    @ParameterizedTest
+    @MethodSource("requestsForUnknownTopics")
+    @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void theUnknownTopicsOfARequestShareOneBarrier(AbstractRequest request) throws NodeStartException {
+        assertThat(send(request).errorCounts()).isEqualTo(Map.of(Errors.UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPICS));
+    }
+
+    static Stream<Named<AbstractRequest>> requestsForUnknownTopics() {
+        var describe = new DescribeConfigsRequestData();
+        var alter = new IncrementalAlterConfigsRequestData();
+        var replace = new AlterConfigsRequestData();
+        var delete = new DeleteTopicsRequestData();
+        byte type = ConfigResource.Type.TOPIC.id();
+        for (int i = 0; i < UNKNOWN_TOPICS; i++) {
+            String name = "unknown-" + i;
+            describe.resources()
+                    .add(new DescribeConfigsRequestData.DescribeConfigsResource()
+                            .setResourceType(type)
+                            .setResourceName(name));
+            alter.resources()
+                    .add(new IncrementalAlterConfigsRequestData.AlterConfigsResource()
+                            .setResourceType(type)
+                            .setResourceName(name));
+            replace.resources()
+                    .add(new AlterConfigsRequestData.AlterConfigsResource()
+                            .setResourceType(type)
+                            .setResourceName(name));
+            delete.topicNames().add(name);
+        }
+        return Stream.of(
+                        new DescribeConfigsRequest(describe, (short) 4),
+                        new IncrementalAlterConfigsRequest.Builder(alter).build(),
+                        new AlterConfigsRequest(replace, (short) 2),
+                        new DeleteTopicsRequest.Builder(delete).build((short) 5))
+                .map(request -> Named.of(request.apiKey().name, request));
     }
 
     /** With quadratic cost this takes more than a minute. */
