@@ -39,6 +39,7 @@ final class ConnectionBudget implements Frame.Memory {
     private @Nullable Lease reading;
     private long allowedWaitNanos = MAX_WAIT_NANOS;
     private volatile boolean used;
+    private volatile boolean knownNode;
 
     /** @param close closes the socket */
     ConnectionBudget(Slot slot, MemoryPool memory, Runnable close) {
@@ -110,10 +111,21 @@ final class ConnectionBudget implements Frame.Memory {
         return taken;
     }
 
+    /**
+     * Records that a call or a stream has arrived. The slot of an unknown caller stays unused, so such callers evict
+     * each other and share one memory owner, however many addresses they have.
+     */
+    void markUsed(boolean byKnownNode) {
+        used = true;
+        knownNode = byKnownNode;
+        markActive();
+    }
+
     /** No connection counts as busy, because a caller could then protect its connections by opening streams. */
     void markActive() {
-        used = true;
-        slot.markActive(false);
+        if (knownNode) {
+            slot.markActive(false);
+        }
     }
 
     /** Whether a call or a stream has followed the handshake. */

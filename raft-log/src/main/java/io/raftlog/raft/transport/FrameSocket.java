@@ -21,7 +21,7 @@ final class FrameSocket implements Closeable {
     static final int CONNECT_TIMEOUT_MS = 1000;
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** A stranger's frame is too small to need a lease, so strangers cannot compete with nodes for memory. */
+    /** A handshake is too small to need a lease, so unidentified callers cannot compete with nodes for memory. */
     private static final Frame.Memory HANDSHAKE = FrameSocket::checkHandshakeSize;
 
     private final Socket socket;
@@ -101,7 +101,7 @@ final class FrameSocket implements Closeable {
     /** Like {@link FrameWriter#write}, but throws if the connection is broken. */
     void write(Frame frame) throws IOException {
         writer.write(frame);
-        if (budget != null && budget.isUsed()) {
+        if (budget != null) {
             budget.markActive();
         }
         IOException failure = writeFailure;

@@ -98,6 +98,11 @@ final class PeerAdmission {
         }
     }
 
+    /** Whether the caller is a registered or a founding node. Never blocks. */
+    boolean isRegistered(Handshake caller) {
+        return nodes.contains(caller.nodeId());
+    }
+
     /** Throws unless the caller is a node of the cluster. */
     void requireMember(Handshake caller) throws IOException {
         if (!isMember(caller.nodeId())) {

@@ -100,6 +100,11 @@ final class PeerCalls implements PeerListener.Handshakes {
             }
 
             @Override
+            public boolean isKnownNode() {
+                return admission.isRegistered(caller);
+            }
+
+            @Override
             public void serveStream(ByteString method, FrameSocket socket) throws IOException {
                 admission.requireUnfenced(caller, connection);
                 methods.serveStream(caller, method, socket);

@@ -46,6 +46,14 @@ final class PeerListener implements Closeable {
         /** Handles a call on the connection's reader thread, in order of arrival. Must not block. */
         CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) throws IOException;
 
+        /**
+         * Whether the caller claims the id of a node of the cluster. The connections of other callers are evicted
+         * first.
+         */
+        default boolean isKnownNode() {
+            return true;
+        }
+
         /** Serves a stream on the connection's reading thread, and returns when the stream has ended. */
         default void serveStream(ByteString method, FrameSocket socket) throws IOException {
             throw new IOException("this node serves no streams");
@@ -66,7 +74,7 @@ final class PeerListener implements Closeable {
     /** Reading from a connection pauses while its unwritten replies exceed this size. */
     private static final long MAX_UNREAD_BYTES = 32 << 10;
 
-    /** The reason of a failure may quote the request, whose lease has ended when the reply is written. */
+    /** Limits the text of a failure reply. The text may quote the request, and no lease counts it. */
     private static final int MAX_REASON_LENGTH = 2_000;
 
     private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
@@ -169,7 +177,7 @@ final class PeerListener implements Closeable {
                     replies.write(failed(e.call(), e.toString()));
                     continue;
                 }
-                budget.markActive();
+                budget.markUsed(calls.isKnownNode());
                 if (request.kind() == FrameKind.STREAM) {
                     budget.takeLease().release();
                     streams.add(socket);

@@ -23,6 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -105,6 +106,38 @@ class PeerListenerTest {
         assertThat(node(listener).call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
         assertThat(established.call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
         assertThat(budgets.peerConnections().usage().evicted()).isPositive();
+    }
+
+    /** A node is the least recently active caller, and its address has the most connections. */
+    @Test
+    void theCallsOfUnknownCallersDoNotProtectTheirConnections() throws Exception {
+        var known = new AtomicBoolean(true);
+        var listener = PeerListener.open(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                socket -> new PeerListener.Calls() {
+                    private final boolean knownNode = known.get();
+
+                    @Override
+                    public CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) {
+                        return CompletableFuture.completedFuture(zeros(0));
+                    }
+
+                    @Override
+                    public boolean isKnownNode() {
+                        return knownNode;
+                    }
+                },
+                budgets);
+        opened.add(listener);
+        PeerConnection established = node(listener);
+        assertThat(established.call(FrameKind.PROBE, zeros(0))).succeedsWithin(DEADLINE);
+
+        known.set(false);
+        for (int i = 0; i < 2 * budgets.peerConnections().limit(); i++) {
+            assertThat(node(listener).call(FrameKind.PROBE, zeros(0))).succeedsWithin(DEADLINE);
+        }
+
+        assertThat(established.call(FrameKind.PROBE, zeros(0))).succeedsWithin(DEADLINE);
     }
 
     @Test
