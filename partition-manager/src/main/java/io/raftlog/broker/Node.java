@@ -173,7 +173,7 @@ public final class Node implements AutoCloseable {
                 context.tasks(),
                 consensus.reports()::report));
         storage.state().watchPeers(consensus.liveness()::producerLimit);
-        measureHeap(context, consensus, coordinator);
+        measureBudgets(context, consensus, coordinator);
         Recovery recovery = Recovery.start(context, storage, consensus);
         Serving serving = Serving.start(context, storage, consensus, logs, coordinator, recovery);
         BackgroundTasks tasks = resources.add(new BackgroundTasks(context, storage, consensus, serving, logs));
@@ -182,7 +182,7 @@ public final class Node implements AutoCloseable {
         return new Node(config, context.monitoring(), serving, handover, tasks, recovery, storage.halts(), resources);
     }
 
-    private static void measureHeap(NodeContext node, Consensus consensus, HostedGroups coordinator) {
+    private static void measureBudgets(NodeContext node, Consensus consensus, HostedGroups coordinator) {
         GroupLimits groups = node.config().timing().groups().limits();
         node.measure(HeapShare.GROUPS, groups.hardLimitBytes(), coordinator::groupBytes);
         node.measure(HeapShare.OFFSETS, groups.maxOffsetBytes(), coordinator::offsetBytes);
@@ -195,6 +195,7 @@ public final class Node implements AutoCloseable {
                 HeapShare.CONFIGS, () -> ConfigCapacity.usedBytes(node.images().latest()));
         node.measure(HeapShare.REPLICAS, consensus.host()::replicaHeapBytes);
         node.measure(HeapShare.UNREPLICATED, consensus.host()::unreplicatedBytes);
+        consensus.host().proposalQueues().forEach(node::measure);
     }
 
     private void startTasks() {

@@ -11,12 +11,14 @@ import io.raftlog.broker.runtime.Resources;
 import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.NodeBudgets;
+import io.raftlog.budget.SlotPool;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.raft.PeerPort;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * The objects that all layers of a node share.
@@ -74,6 +76,10 @@ record NodeContext(
     /** Like {@link #measure(HeapShare, LongSupplier)}, for a share that a setting can override. */
     void measure(HeapShare share, long limitBytes, LongSupplier usedBytes) {
         monitoring.ifPresent(port -> BudgetMetrics.register(share, limitBytes, usedBytes, port.metrics()));
+    }
+
+    void measure(String budget, Supplier<SlotPool.Usage> usage) {
+        monitoring.ifPresent(port -> BudgetMetrics.register(budget, usage, port.metrics()));
     }
 
     NodeMeter meter() {

@@ -9,11 +9,13 @@ import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /** The metrics of a node's budgets. No metric has an address label, because callers choose their addresses. */
 public final class BudgetMetrics {
-    private static final String EVICTIONS = "Connections that were closed to make room for others";
+    private static final String EVICTIONS =
+            "Connections that were closed to make room for others, and proposals that timed out in their queue";
     private static final String REFUSALS = "Requests and connections that were refused for lack of room";
 
     private static final String LIMIT = "Capacity of a memory budget";
@@ -32,24 +34,43 @@ public final class BudgetMetrics {
     private final MeterRegistry registry;
     private final String budget;
 
-    private BudgetMetrics(MeterRegistry registry, HeapShare share) {
+    private BudgetMetrics(MeterRegistry registry, String budget) {
         this.registry = registry;
-        this.budget = share.label();
+        this.budget = budget;
     }
 
     public static void register(NodeBudgets budgets, NodeMetrics metrics) {
         MeterRegistry registry = metrics.registry();
-        budgets.memoryPools().forEach((share, pool) -> new BudgetMetrics(registry, share).register(pool));
-        budgets.slotPools().forEach((share, pool) -> new BudgetMetrics(registry, share).register(pool));
-        RESERVED.forEach(
-                share -> new BudgetMetrics(registry, share).gauge("limit.bytes", LIMIT, share, HeapShare::bytes));
+        budgets.memoryPools().forEach((share, pool) -> new BudgetMetrics(registry, share.label()).register(pool));
+        budgets.slotPools().forEach((share, pool) -> register(share.label(), pool::usage, metrics));
+        RESERVED.forEach(share ->
+                new BudgetMetrics(registry, share.label()).gauge("limit.bytes", LIMIT, share, HeapShare::bytes));
     }
 
     /** Registers a share that is not a pool. */
     public static void register(HeapShare share, long limitBytes, LongSupplier usedBytes, NodeMetrics metrics) {
-        var budget = new BudgetMetrics(metrics.registry(), share);
+        var budget = new BudgetMetrics(metrics.registry(), share.label());
         budget.gauge("limit.bytes", LIMIT, limitBytes, Long::doubleValue);
         budget.gauge("used.bytes", USED, usedBytes, LongSupplier::getAsLong);
+    }
+
+    /** Registers a budget of slots. */
+    public static void register(String name, Supplier<SlotPool.Usage> usage, NodeMetrics metrics) {
+        var budget = new BudgetMetrics(metrics.registry(), name);
+        budget.gauge(
+                "limit.slots",
+                "Limit of connections, calls or proposals",
+                usage,
+                slots -> slots.get().limit());
+        budget.gauge(
+                "used.slots",
+                "Open connections or calls, or pending proposals",
+                usage,
+                slots -> slots.get().open());
+        budget.counter(
+                "evictions", EVICTIONS, usage, slots -> (double) slots.get().evicted());
+        budget.counter(
+                "refusals", REFUSALS, usage, slots -> (double) slots.get().refused());
     }
 
     private void register(MemoryPool pool) {
@@ -62,17 +83,6 @@ public final class BudgetMetrics {
                 memory -> memory.usage().waiting());
         counter("evictions", EVICTIONS, pool, memory -> (double) memory.usage().evicted());
         counter("refusals", REFUSALS, pool, memory -> (double) memory.usage().refused());
-    }
-
-    private void register(SlotPool pool) {
-        gauge("limit.slots", "Limit of connections or calls", pool, SlotPool::limit);
-        gauge(
-                "used.slots",
-                "Open connections or calls",
-                pool,
-                slots -> slots.usage().open());
-        counter("evictions", EVICTIONS, pool, slots -> (double) slots.usage().evicted());
-        counter("refusals", REFUSALS, pool, slots -> (double) slots.usage().refused());
     }
 
     private <T> void gauge(String name, String help, T pool, ToDoubleFunction<T> value) {

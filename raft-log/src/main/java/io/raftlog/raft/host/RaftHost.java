@@ -1,6 +1,7 @@
 package io.raftlog.raft.host;
 
 import io.raftlog.budget.NodeBudgets;
+import io.raftlog.budget.SlotPool;
 import io.raftlog.format.Format;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
@@ -44,6 +45,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -215,6 +217,11 @@ public final class RaftHost implements AutoCloseable {
     /** The bytes of entry data that all groups keep in memory. */
     public long unreplicatedBytes() {
         return machines.unreplicatedBytes();
+    }
+
+    /** See {@link ProposalRouter#queueUsage}. */
+    public Map<String, Supplier<SlotPool.Usage>> proposalQueues() {
+        return proposals.queueUsage();
     }
 
     private boolean confirmsVote(RaftGroupId groupId, long term, RaftPeerId votedFor) throws IOException {

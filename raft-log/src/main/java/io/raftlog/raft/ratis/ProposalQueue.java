@@ -1,5 +1,6 @@
 package io.raftlog.raft.ratis;
 
+import io.raftlog.budget.SlotPool;
 import io.raftlog.common.Futures;
 import io.raftlog.raft.ProposalRejectedException;
 import java.time.Duration;
@@ -47,6 +48,8 @@ final class ProposalQueue<T> implements AutoCloseable {
     private final Map<Id, Queued> pending = new HashMap<>();
     private final Set<Queued> waiting = new LinkedHashSet<>();
     private long pendingBytes;
+    private long expired;
+    private long refused;
     private boolean closed;
 
     /** @param thread starts the proposals, one at a time. Like the timer, it is not used after {@link #close} */
@@ -72,6 +75,7 @@ final class ProposalQueue<T> implements AutoCloseable {
             return CompletableFuture.failedFuture(closedException());
         }
         if (pending.size() >= limits.pending() || pendingBytes + bytes > limits.pendingBytes()) {
+            refused++;
             return CompletableFuture.failedFuture(new ProposalRejectedException(
                     "overloaded: " + pending.size() + " proposals of " + pendingBytes + " bytes are pending"));
         }
@@ -87,6 +91,11 @@ final class ProposalQueue<T> implements AutoCloseable {
         queued.schedule(() -> queued.rejectIfWaiting(lastQuarter), timeout.toNanos() - lastQuarter);
         thread.execute(this::startNext);
         return queued.result;
+    }
+
+    /** Each pending proposal has a slot. One that has timed out while it waited counts as evicted. */
+    synchronized SlotPool.Usage usage() {
+        return new SlotPool.Usage(limits.pending(), pending.size(), expired, refused);
     }
 
     private void startNext() {
@@ -130,6 +139,7 @@ final class ProposalQueue<T> implements AutoCloseable {
                     return;
                 }
                 remove();
+                expired++;
             }
             result.completeExceptionally(timedOutInQueue());
         }

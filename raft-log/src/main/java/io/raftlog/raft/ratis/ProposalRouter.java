@@ -1,5 +1,6 @@
 package io.raftlog.raft.ratis;
 
+import io.raftlog.budget.SlotPool;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
@@ -136,6 +137,11 @@ public final class ProposalRouter {
         return message instanceof Proposed proposed && proposed.nodeId != LOCAL
                 ? OptionalInt.of(proposed.nodeId)
                 : OptionalInt.empty();
+    }
+
+    /** The use of the sender's queue and of the leader's queue, by their names in the metrics. */
+    public Map<String, Supplier<SlotPool.Usage>> queueUsage() {
+        return Map.of("outgoing_proposals", outgoing::usage, "incoming_proposals", incoming::usage);
     }
 
     public void close() {

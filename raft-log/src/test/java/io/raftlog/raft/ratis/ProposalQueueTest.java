@@ -2,6 +2,7 @@ package io.raftlog.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.budget.SlotPool;
 import io.raftlog.raft.ProposalRejectedException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -40,6 +41,7 @@ class ProposalQueueTest {
         List<CompletableFuture<Integer>> results =
                 IntStream.range(0, PENDING).mapToObj(i -> add(i, 1, TIMEOUT)).toList();
         assertFailed(add(PENDING, 1, TIMEOUT), ProposalRejectedException.class);
+        assertThat(queue.usage()).isEqualTo(new SlotPool.Usage(PENDING, PENDING, 0, 1));
         assertThat(started).isEmpty();
         pass(0);
         assertThat(started).hasSize(IN_FLIGHT);
