@@ -15,14 +15,14 @@
       <format>${raftlog.log.format:-text}</format>
     </encoder>
   </appender>
-  <!-- Notices for operators also go to standard error. -->
+  <!-- Notices for operators also go to standard error, whatever the root level is. -->
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder class="io.raftlog.broker.runtime.NodeLogEncoder">
       <prefix>%d{"yyyy-MM-dd'T'HH:mm:ss'Z'",UTC}</prefix>
     </encoder>
   </appender>
-  <logger name="io.raftlog.broker.NoticeLog">
+  <logger name="io.raftlog.broker.NoticeLog" level="INFO">
     <appender-ref ref="stderr"/>
   </logger>
   <logger name="org.apache.ratis" level="WARN"/>

@@ -7,6 +7,7 @@
       <format>${raftlog.log.format:-text}</format>
     </encoder>
   </appender>
+  <logger name="io.raftlog.broker.NoticeLog" level="INFO"/>
   <logger name="org.apache.ratis" level="WARN"/>
   <logger name="org.apache.ratis.client.impl.OrderedAsync" level="OFF"/>
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
