@@ -103,9 +103,10 @@ class ListenersTest {
 
         assertThat(refused.refusal().code()).isEqualTo(ErrorCode.CONFIG_BROKEN);
         assertThat(refused).hasMessage("cannot listen on host.invalid:9501: unknown host \"host.invalid\"");
-        assertThat(refused.isTransient())
+        assertThat(refused.isTransient(Duration.ofMinutes(1)))
                 .as("the name may resolve later in a boot")
                 .isTrue();
+        assertThat(refused.isTransient(Duration.ofHours(1))).isFalse();
         assertThat(refused.refusal().hint()).contains("set raft.listen to");
         assertThat(folder).isEmptyDirectory();
     }

@@ -6,10 +6,12 @@ import java.net.BindException;
 import java.net.UnknownHostException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
+import java.time.Duration;
 
 /** Thrown when a node fails to start. All its resources have been released, so the start can be retried. */
 public final class NodeStartException extends Exception {
     private static final long serialVersionUID = 1L;
+    private static final Duration MAX_BOOT_TIME = Duration.ofMinutes(10);
 
     private final transient Refusal refusal;
 
@@ -30,13 +32,17 @@ public final class NodeStartException extends Exception {
     /**
      * Returns whether a later start may succeed without an operator, as after a full disk or an I/O error. A path that
      * is wrong or forbidden does not count as an I/O error. A listen address may get its name or interface late in a boot.
+     *
+     * @param uptime the time since the machine's boot
      */
-    public boolean isTransient() {
+    public boolean isTransient(Duration uptime) {
         Throwable cause = getCause();
         return switch (refusal.code()) {
             case STORAGE_FAILED ->
                 !(cause instanceof AccessDeniedException || cause instanceof FileAlreadyExistsException);
-            case CONFIG_BROKEN -> cause instanceof UnknownHostException || cause instanceof BindException;
+            case CONFIG_BROKEN ->
+                uptime.compareTo(MAX_BOOT_TIME) < 0
+                        && (cause instanceof UnknownHostException || cause instanceof BindException);
             case INTERNAL -> true;
             default -> refusal.code().retriable();
         };

@@ -12,6 +12,7 @@ import java.io.Reader;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,10 +48,10 @@ class ServiceTest {
                         ErrorCode.TOO_MANY_OPEN_FILES,
                         ErrorCode.STORAGE_FULL,
                         ErrorCode.STORAGE_FAILED))
-                .filteredOn(code -> new NodeStartException(code, "refused", "").isTransient())
+                .filteredOn(code -> new NodeStartException(code, "refused", "").isTransient(Duration.ZERO))
                 .containsExactly(ErrorCode.STORAGE_FULL, ErrorCode.STORAGE_FAILED);
         assertThat(new NodeStartException(ErrorCode.STORAGE_FAILED, "refused", "", new AccessDeniedException("/data"))
-                        .isTransient())
+                        .isTransient(Duration.ZERO))
                 .isFalse();
     }
 

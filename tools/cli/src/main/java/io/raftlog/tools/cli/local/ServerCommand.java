@@ -130,7 +130,17 @@ public final class ServerCommand {
             Refusal refusal = refused.refusal();
             CommandFailure failure = CommandFailure.of(
                     refusal.code(), refusal.message(), refusal.hint().lines().toArray(String[]::new));
-            return refused.isTransient() ? failure : failure.withExitCode(ExitCode.DO_NOT_RESTART);
+            return refused.isTransient(uptime()) ? failure : failure.withExitCode(ExitCode.DO_NOT_RESTART);
+        }
+
+        /** The time since the machine's boot; zero if it is unknown, which errs towards a restart. */
+        private static Duration uptime() {
+            try {
+                return Duration.ofSeconds(
+                        Long.parseLong(Files.readString(Path.of("/proc/uptime")).split("\\.", 2)[0]));
+            } catch (IOException | NumberFormatException notLinux) {
+                return Duration.ZERO;
+            }
         }
 
         /**
