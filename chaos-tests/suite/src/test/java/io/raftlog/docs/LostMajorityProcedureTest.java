@@ -3,15 +3,20 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.raftlog.docs.OperationsClients.Loss;
 import io.raftlog.tier.LongRunning;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of the section "A majority is lost" in {@code docs/operations.md} on simulated machines. */
+/**
+ * Runs the commands of the section "A majority is lost" in {@code docs/operations.md} on simulated machines. {@link
+ * OperationsClients} keep running on another one, and must continue after the recovery.
+ */
 @LongRunning("three nodes on network hosts, of which two are lost")
 class LostMajorityProcedureTest {
 
@@ -22,7 +27,7 @@ class LostMajorityProcedureTest {
 
     private static final Pattern PLAN_ID = Pattern.compile("--plan \\w+");
 
-    @TempDir
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
     @Test
@@ -35,7 +40,7 @@ class LostMajorityProcedureTest {
         List<MatchResult> steps = STEP.matcher(page).results().toList();
         assertThat(steps).hasSize(4);
 
-        try (NetworkHosts hosts = NetworkHosts.on(folder, 3)) {
+        try (NetworkHosts hosts = NetworkHosts.on(folder, 4)) {
             List.of("rl1", "rl2", "rl3").forEach(machine -> hosts.run(machine, installAndStart));
             hosts.run("rl1", setup.get(2) + """
                     raftlog topic create single --partitions 3 --replicas 1
@@ -46,6 +51,8 @@ class LostMajorityProcedureTest {
                     for partition in 0 1 2; do raftlog produce large -p $partition --input lines -o json; done
                     raftlog backup --to backups
                     """);
+            var clients = OperationsClients.start(hosts, "rl4", Loss.POSSIBLE, folder);
+            clients.check("the start");
             hosts.run("rl3", "systemctl stop raftlog");
             hosts.replace("rl2");
             // The survivor is killed, so most of its metadata is only in its Raft log.
@@ -71,6 +78,7 @@ class LostMajorityProcedureTest {
                     .containsPattern("group billing had .* it continues at 0")
                     .contains("recovered: ");
             hosts.run("rl1", "echo again | raftlog produce orders");
+            clients.check("the recovery");
             aBackupHasTheRecoveredHistory(hosts);
 
             hosts.run("rl2", installAndStart);
@@ -84,6 +92,7 @@ class LostMajorityProcedureTest {
 
             hosts.replace("rl1");
             assertThat(hosts.run("rl2", "raftlog consume orders -e").lines()).contains("hello", "again");
+            clients.check("the loss of the survivor");
         }
     }
 

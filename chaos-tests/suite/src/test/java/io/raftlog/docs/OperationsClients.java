@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.client.OnTruncated;
 import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
@@ -12,6 +13,8 @@ import io.raftlog.common.DaemonThreads;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -30,21 +33,42 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The application that {@link OperationsTest} runs during all procedures: a producer and a group consumer of Kafka's
+ * The application that runs during all procedures of docs/operations.md: a producer and a group consumer of Kafka's
  * client, and the same of the SDK. Both producers write consecutive numbers to all partitions of one topic, and both
  * consumers read everything.
  *
  * <p>For each line on standard input, the program checks all records so far and prints {@value #CHECKED}. Any failure,
- * even of a single send, ends it.
+ * even of a single send, ends it, unless {@link Loss#POSSIBLE}.
  */
 final class OperationsClients {
-    static final String CHECKED = "checked";
-
+    private static final String CHECKED = "checked";
     private static final String TOPIC = "load";
     private static final int PARTITIONS = 4;
     private static final long SEND_INTERVAL_MS = 100;
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration CHECK_TIMEOUT = Duration.ofMinutes(2);
+
+    /** Whether the procedures may lose records. */
+    enum Loss {
+        NONE,
+        /** A check covers only the records that are sent after its request. */
+        POSSIBLE
+    }
+
+    /** The program, running on a simulated machine. It ends with the machine. */
+    record Running(Process process, Path errors) {
+        /** Fails unless the clients make progress on every partition, and have lost and duplicated nothing. */
+        void check(String step) throws IOException {
+            if (process.isAlive()) {
+                process.getOutputStream().write('\n');
+                process.getOutputStream().flush();
+            }
+            boolean checked = process.inputReader().lines().anyMatch(CHECKED::equals);
+            assertThat(checked)
+                    .as("the clients after %s%n%s", step, Files.readString(errors))
+                    .isTrue();
+        }
+    }
 
     private record Position(int partition, long offset) {}
 
@@ -55,7 +79,19 @@ final class OperationsClients {
 
     private OperationsClients() {}
 
-    /** The arguments are the bootstrap addresses of the SDK and of Kafka's client. */
+    /** Starts the program against the cluster of rl1, rl2 and rl3. Its standard error goes to {@code folder}. */
+    static Running start(NetworkHosts hosts, String machine, Loss loss, Path folder) throws IOException {
+        // Like the nodes, clients must not cache the old address of a machine for long.
+        String script = "exec \"$JAVA_HOME/bin/java\" -Xmx256m -XX:TieredStopAtLevel=1 -Dsun.net.inetaddr.ttl=5"
+                + " -Dnetworkaddress.cache.ttl=5 " + OperationsClients.class.getName()
+                + " rl1:9401,rl2:9401,rl3:9401 rl1:9092,rl2:9092,rl3:9092 " + loss;
+        Path errors = folder.resolve("clients.txt");
+        ProcessBuilder program = hosts.command(machine, script).redirectError(errors.toFile());
+        program.environment().put("CLASSPATH", System.getProperty("java.class.path"));
+        return new Running(program.start(), errors);
+    }
+
+    /** The arguments are the bootstrap addresses of the SDK and of Kafka's client, and a {@link Loss}. */
     public static void main(String[] arguments) throws IOException {
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> fail(failure));
         RaftlogClient client = RaftlogClient.connect(arguments[0]);
@@ -71,15 +107,16 @@ final class OperationsClients {
                 "earliest",
                 "request.timeout.ms",
                 10_000);
-        List<Writer> writers = List.of(sdkWriter(client), kafkaWriter(kafka));
-        List<Reader> readers = List.of(sdkReader(client), kafkaReader(kafka));
+        Loss loss = Loss.valueOf(arguments[2]);
+        List<Writer> writers = List.of(sdkWriter(client, loss), kafkaWriter(kafka, loss));
+        List<Reader> readers = List.of(sdkReader(client, loss), kafkaReader(kafka, loss));
 
         var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         while (requests.readLine() != null) {
             for (Writer writer : writers) {
-                // The count includes a record for each partition that is sent after the request.
-                int count = writer.sent.get() + PARTITIONS;
-                readers.forEach(reader -> reader.check(writer, count));
+                // The range includes a record for each partition that is sent after the request.
+                int sent = writer.sent.get();
+                readers.forEach(reader -> reader.check(writer, loss == Loss.NONE ? 0 : sent, sent + PARTITIONS));
             }
             System.out.println(CHECKED);
         }
@@ -91,30 +128,31 @@ final class OperationsClients {
         Runtime.getRuntime().halt(1);
     }
 
-    private static Writer sdkWriter(RaftlogClient client) {
+    private static Writer sdkWriter(RaftlogClient client, Loss loss) {
         var producer = client.producer(Serdes.string(), Serdes.string()).build();
-        var writer = new Writer("sdk");
+        var writer = new Writer("sdk", loss);
         return writer.start((partition, value) -> producer.send(
                         ProducerRecord.of(TOPIC, "", value).withPartition(partition))
                 .whenComplete((written, failure) ->
                         writer.completed(value, partition, failure == null ? written.offset() : -1, failure)));
     }
 
-    private static Writer kafkaWriter(Map<String, Object> settings) {
+    private static Writer kafkaWriter(Map<String, Object> settings, Loss loss) {
         var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
-        var writer = new Writer("kafka");
+        var writer = new Writer("kafka", loss);
         return writer.start((partition, value) -> producer.send(
                 new org.apache.kafka.clients.producer.ProducerRecord<>(TOPIC, partition, "", value),
                 (written, failure) ->
                         writer.completed(value, partition, failure == null ? written.offset() : -1, failure)));
     }
 
-    private static Reader sdkReader(RaftlogClient client) {
-        var reader = new Reader("the SDK's consumer");
+    private static Reader sdkReader(RaftlogClient client, Loss loss) {
+        var reader = new Reader("the SDK's consumer", loss);
         DaemonThreads.start("sdk-consumer", () -> {
             var consumer = client.consumer(Serdes.string(), Serdes.string())
                     .group("sdk")
                     .topics(TOPIC)
+                    .onTruncated(loss == Loss.NONE ? OnTruncated.FAIL : OnTruncated.EARLIEST)
                     .build();
             while (true) {
                 consumer.poll(POLL_TIMEOUT).forEach(it -> reader.received(it.partition(), it.offset(), it.value()));
@@ -123,8 +161,8 @@ final class OperationsClients {
         return reader;
     }
 
-    private static Reader kafkaReader(Map<String, Object> settings) {
-        var reader = new Reader("Kafka's consumer");
+    private static Reader kafkaReader(Map<String, Object> settings, Loss loss) {
+        var reader = new Reader("Kafka's consumer", loss);
         DaemonThreads.start("kafka-consumer", () -> {
             var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
             consumer.subscribe(List.of(TOPIC));
@@ -138,11 +176,13 @@ final class OperationsClients {
     /** The records that one producer has sent, and where they were acknowledged. Thread-safe. */
     private static final class Writer {
         private final String name;
+        private final Loss loss;
         private final AtomicInteger sent = new AtomicInteger();
         private final Map<String, Position> acknowledged = new ConcurrentHashMap<>();
 
-        Writer(String name) {
+        Writer(String name, Loss loss) {
             this.name = name;
+            this.loss = loss;
         }
 
         Writer start(Sender sender) {
@@ -163,37 +203,49 @@ final class OperationsClients {
             return name + " " + number;
         }
 
+        int number(String value) {
+            return Integer.parseInt(value.substring(name.length() + 1));
+        }
+
         void completed(String value, int partition, long offset, @Nullable Throwable failure) {
-            if (failure != null) {
+            if (failure == null) {
+                acknowledged.put(value, new Position(partition, offset));
+            } else if (loss == Loss.NONE) {
                 fail(new AssertionError(value + " was not acknowledged", failure));
+            } else {
+                System.err.println(value + " was not acknowledged: " + failure);
             }
-            acknowledged.put(value, new Position(partition, offset));
         }
     }
 
     /** The log as one consumer has seen it. Thread-safe. */
     private static final class Reader {
         private final String name;
+        private final Loss loss;
         private final List<NavigableMap<Long, String>> partitions = IntStream.range(0, PARTITIONS)
                 .<NavigableMap<Long, String>>mapToObj(partition -> new ConcurrentSkipListMap<>())
                 .toList();
 
-        Reader(String name) {
+        Reader(String name, Loss loss) {
             this.name = name;
+            this.loss = loss;
         }
 
         /** A group delivers at least once, so an offset may come again after a rebalance, but with the same record. */
         void received(int partition, long offset, @Nullable String value) {
-            assertThat(partitions.get(partition).put(offset, String.valueOf(value)))
-                    .isIn(null, value);
+            String before = partitions.get(partition).put(offset, String.valueOf(value));
+            if (loss == Loss.NONE) {
+                assertThat(before).isIn(null, value);
+            }
         }
 
         /**
-         * Waits until the first {@code count} records of the writer are acknowledged, and were read at their offsets.
-         * Then checks that each partition has the writer's records in order, with no gap and no duplicate.
+         * Waits until the writer's records from {@code first} to {@code end} (exclusive) are acknowledged, and were
+         * read at their offsets. Then checks that each partition has its records from {@code first} on in order, with
+         * no gap and no duplicate.
          */
-        void check(Writer writer, int count) {
-            for (int number = 0; number < count; number++) {
+        void check(Writer writer, int first, int end) {
+            for (int number = first; number < end; number++) {
                 String value = writer.value(number);
                 awaitCondition("the acknowledgement of " + value, () -> writer.acknowledged.containsKey(value));
                 Position at = writer.acknowledged.getOrDefault(value, new Position(0, -1));
@@ -202,11 +254,13 @@ final class OperationsClients {
             }
             for (int partition = 0; partition < PARTITIONS; partition++) {
                 List<String> read = partitions.get(partition).values().stream()
-                        .filter(value -> value.startsWith(writer.name))
+                        .filter(value -> value.startsWith(writer.name) && writer.number(value) >= first)
                         .toList();
                 assertThat(read)
                         .as("%s, partition %d", name, partition)
-                        .isEqualTo(IntStream.iterate(partition, number -> number + PARTITIONS)
+                        .isEqualTo(IntStream.iterate(
+                                        first + Math.floorMod(partition - first, PARTITIONS),
+                                        number -> number + PARTITIONS)
                                 .limit(read.size())
                                 .mapToObj(writer::value)
                                 .toList());

@@ -3,9 +3,8 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.raftlog.docs.OperationsClients.Loss;
 import io.raftlog.tier.LongRunning;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -45,13 +44,13 @@ class OperationsTest {
             for (MatchResult step : steps.subList(0, STEPS_BEFORE_CLIENTS)) {
                 run(hosts, step, steps);
             }
-            Process clients = startClients(hosts);
-            check(clients, "the start");
+            var clients = OperationsClients.start(hosts, "rl5", Loss.NONE, folder);
+            clients.check("the start");
             for (MatchResult step : steps.subList(STEPS_BEFORE_CLIENTS, steps.size())) {
                 run(hosts, step, steps);
                 // After an event, the cluster may need the next block to be available.
                 if (step.group(1) != null) {
-                    check(clients, step.group());
+                    clients.check(step.group());
                 }
             }
 
@@ -83,33 +82,6 @@ class OperationsTest {
                 applyEvent(hosts, machine, step.group(4), steps);
             }
         }
-    }
-
-    private Process startClients(NetworkHosts hosts) throws IOException {
-        // Like the nodes, clients must not cache the old address of a machine for long.
-        String script = "exec \"$JAVA_HOME/bin/java\" -Xmx256m -XX:TieredStopAtLevel=1 -Dsun.net.inetaddr.ttl=5"
-                + " -Dnetworkaddress.cache.ttl=5 " + OperationsClients.class.getName()
-                + " rl1:9401,rl2:9401,rl3:9401 rl1:9092,rl2:9092,rl3:9092";
-        ProcessBuilder clients =
-                hosts.command("rl5", script).redirectError(clientErrors().toFile());
-        clients.environment().put("CLASSPATH", System.getProperty("java.class.path"));
-        return clients.start();
-    }
-
-    /** Fails unless the clients make progress on every partition, and have lost and duplicated nothing so far. */
-    private void check(Process clients, String step) throws IOException {
-        if (clients.isAlive()) {
-            clients.getOutputStream().write('\n');
-            clients.getOutputStream().flush();
-        }
-        boolean checked = clients.inputReader().lines().anyMatch(OperationsClients.CHECKED::equals);
-        assertThat(checked)
-                .as("the clients after %s%n%s", step, Files.readString(clientErrors()))
-                .isTrue();
-    }
-
-    private Path clientErrors() {
-        return folder.resolve("clients.txt");
     }
 
     private static void applyEvent(NetworkHosts hosts, String machine, String what, List<MatchResult> steps)
