@@ -26,3 +26,16 @@ jobs:
       # As root, and with strace: or the tests with real disks, cables and clocks would be skipped.
       - run: sudo apt-get update && sudo apt-get install -y strace
       - run: sudo env "PATH=$PATH" "HOME=$HOME" "JAVA_HOME=$JAVA_HOME" .ci/run
+
+  spring-boot:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+      - uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: mvn -B -ntp -Dquick -DskipTests install
+      - run: .ci/outside/run 3.5.16 4.2.0

@@ -1,6 +1,7 @@
 package io.raftlog.fuzz;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -11,9 +12,12 @@ class CorpusTest {
     @EnumSource
     void noSeedAndNoEarlierFindingBreaksALaw(Surface surface, @TempDir Path directory) throws Exception {
         try (var harness = new Harness(surface, directory)) {
-            // One seed shows that the target still works. Every search runs all of them.
-            harness.run(harness.expand(harness.target().seeds().get(0)));
-            harness.recover();
+            // One seed shows that a target works; every search runs all. Batches are cheap, and cover the codecs.
+            List<byte[]> seeds = harness.target().seeds();
+            for (byte[] seed : surface == Surface.BATCH ? seeds : seeds.subList(0, 1)) {
+                harness.run(harness.expand(seed));
+                harness.recover();
+            }
             for (byte[] input : Inputs.corpus(surface)) {
                 harness.run(input);
                 harness.recover();

@@ -125,6 +125,8 @@ class UnreachablePortsTest {
                 printf '%%s=%2$s:%%s\\n' listen 9401 raft.listen 9501 kafka.listen 9092 http.listen 9480 >>%1$s
                 """.formatted(CONFIG, hosts.address("rl3")));
         await(hosts, "rl3", JOURNAL, "ready in");
+        // This connects rl3's health check to rl2's old address.
+        await(hosts, "rl3", HEALTH, "node 2 has no Kafka port");
 
         hosts.run("rl2", "systemctl stop raftlog");
         hosts.move("rl2");
@@ -132,6 +134,9 @@ class UnreachablePortsTest {
         assertThat(awaitHealthy(hosts))
                 .as("notices that blame the operator")
                 .noneMatch(notice -> notice.contains("firewalls") || notice.contains("the node listens on"));
+        assertThat(hosts.run("rl3", HEALTH))
+                .as("the first check after the move")
+                .contains("status 200");
     }
 
     /** Stops the node, runs the script, and starts the node with an empty journal. */
