@@ -64,7 +64,7 @@ public final class RecoveryPlan {
     private final NavigableMap<Integer, NodeSurvey> survivors = new TreeMap<>();
 
     private final SortedSet<Integer> lost;
-    private final SortedSet<Integer> heard = new TreeSet<>();
+    private final SortedSet<Integer> reached = new TreeSet<>();
     private final Map<PartitionId, SortedMap<Integer, ReplicaSurvey>> replicas =
             new TreeMap<>(Comparator.comparing(PartitionId::asUuid));
     private final int metadataSource;
@@ -85,7 +85,7 @@ public final class RecoveryPlan {
                 add(nodeId, survey);
             }
         });
-        heard.removeAll(surveys.keySet());
+        reached.removeAll(surveys.keySet());
         lost = new TreeSet<>(image.nodes().keySet());
         lost.removeAll(survivors.keySet());
         Function<Integer, ReplicaSurvey> metadata = nodeId ->
@@ -126,7 +126,7 @@ public final class RecoveryPlan {
 
     private void add(int nodeId, NodeSurvey survey) {
         survivors.put(nodeId, survey);
-        heard.addAll(survey.getHeardList());
+        reached.addAll(survey.getReachedList());
         for (ReplicaSurvey replica : survey.getReplicasList()) {
             replicas.computeIfAbsent(PartitionIds.fromProto(replica.getPartition()), id -> new TreeMap<>())
                     .put(nodeId, replica);
@@ -182,7 +182,8 @@ public final class RecoveryPlan {
                         .thenComparingInt(replica -> -rank(assigned, replica.getKey())));
         Optional<Reassignment> inProgress = image.membership().reassignment(id);
 
-        // Ratis ignores the vote of an empty replica once there are entries, but a leader is about to send them.
+        // Ratis ignores the votes of empty replicas once a group has entries. They count only if no replica has
+        // entries, or if the newest replica is the leader, which will replicate to them.
         boolean blankVotes =
                 newest.map(replica -> replica.getValue().getLeader()).orElse(true);
         Predicate<Integer> votes = nodeId -> usable.containsKey(nodeId) || (blankVotes && isBlank(id, nodeId));
@@ -288,7 +289,7 @@ public final class RecoveryPlan {
      * @param shownId the {@link #id} of the plan that the operator has seen; may be empty unless {@code apply} is set
      */
     public Optional<Refusal> refusal(String shownId, boolean apply) {
-        SortedSet<Integer> reachable = new TreeSet<>(heard);
+        SortedSet<Integer> reachable = new TreeSet<>(reached);
         reachable.retainAll(lost);
         if (!reachable.isEmpty()) {
             return refused(

@@ -101,7 +101,7 @@ class HostileCallersTest extends AttackedNode {
     }
 
     @Test
-    void aStrangerGetsNoSeed() throws Exception {
+    void anUnknownNodeGetsNoSeed() throws Exception {
         byte stream = 11;
         for (String method : List.of("heartbeats", "partition-seeds", "metadata-seeds")) {
             assertThat(replyOfRaftPort(2, raftFrame(stream, method.getBytes(US_ASCII))))

@@ -28,7 +28,7 @@ import net.jqwik.api.Property;
 class ArbitraryCommandsProperties {
     private static final int COMMANDS = 300;
     private static final int NODES = 4;
-    private static final int STRANGER = 9;
+    private static final int UNKNOWN_NODE = 9;
     private static final UUID TOPIC = MetadataFixture.topicId(1);
     private static final List<Long> EXTREMES = List.of(
             -1L,
@@ -132,14 +132,14 @@ class ArbitraryCommandsProperties {
 
     @Example
     void anUnregisteredNodeMayOnlyJoin() {
-        forward(Commands.barrier(), STRANGER);
-        forward(Commands.raiseLevel(Format.NEWEST_LEVEL, Set.of()), STRANGER);
-        forward(Commands.replaceMetadataReplica(STRANGER, new UUID(0, STRANGER)), STRANGER);
-        forward(MetadataFixture.registration(STRANGER, 9409), STRANGER);
+        forward(Commands.barrier(), UNKNOWN_NODE);
+        forward(Commands.raiseLevel(Format.NEWEST_LEVEL, Set.of()), UNKNOWN_NODE);
+        forward(Commands.replaceMetadataReplica(UNKNOWN_NODE, new UUID(0, UNKNOWN_NODE)), UNKNOWN_NODE);
+        forward(MetadataFixture.registration(UNKNOWN_NODE, 9409), UNKNOWN_NODE);
 
-        assertRefused(Commands.deleteTopic(TOPIC), STRANGER, "not registered");
-        assertRefused(MetadataFixture.registration(1, 9409), STRANGER, "only itself");
-        assertRefused(Commands.replaceMetadataReplica(1, new UUID(0, 1)), STRANGER, "only its own");
+        assertRefused(Commands.deleteTopic(TOPIC), UNKNOWN_NODE, "not registered");
+        assertRefused(MetadataFixture.registration(1, 9409), UNKNOWN_NODE, "only itself");
+        assertRefused(Commands.replaceMetadataReplica(1, new UUID(0, 1)), UNKNOWN_NODE, "only its own");
     }
 
     @Example

@@ -247,14 +247,14 @@ class RecoveryPlanProperties {
     void aPlanAppliesOnlyIfAMajorityIsLostAndNoSurvivorReachesALostNode(@ForAll long seed) {
         World world = new World(seed);
         int other = 1 + world.random.nextInt(NODES.size());
-        boolean heard = world.random.nextInt(4) == 0 && !world.surveys.containsKey(other);
-        if (heard) {
+        boolean reached = world.random.nextInt(4) == 0 && !world.surveys.containsKey(other);
+        if (reached) {
             world.surveys.replaceAll(
-                    (nodeId, survey) -> survey.toBuilder().addHeard(other).build());
+                    (nodeId, survey) -> survey.toBuilder().addReached(other).build());
         }
         RecoveryPlan plan = world.plan();
 
-        assertThat(plan.refusal(plan.id(), true).isEmpty()).isEqualTo(world.anythingLost() && !heard);
+        assertThat(plan.refusal(plan.id(), true).isEmpty()).isEqualTo(world.anythingLost() && !reached);
         assertThat(plan.refusal("", true)).isPresent();
     }
 

@@ -14,7 +14,7 @@ import java.util.Optional;
  *
  * <p>A header that matches must mean a record that matches, or one search could decode the whole log. Empty batches
  * are therefore skipped, and timestamps below -1 count as -1, as they do in headers. Only the batch that contains
- * {@code fromOffset} can be decoded in vain.
+ * {@code fromOffset} can be decoded without a match.
  *
  * <p>Immutable.
  */

@@ -71,8 +71,8 @@ class HostilePeersTest {
     private static final long TERM = 1_000;
     private static final int VICTIM = 3;
     private static final int LEADER = 2;
-    private static final int STRANGER = 4;
-    private static final int OTHER_STRANGER = 5;
+    private static final int UNKNOWN_NODE = 4;
+    private static final int OTHER_UNKNOWN_NODE = 5;
     private static final PartitionId PARTITION = new PartitionId(PartitionId.toTopicId(new UUID(17, 42L << 32)), 0);
     private static final UUID GROUP = PARTITION.asUuid();
     private static final PeerPort.Method<Empty, Empty> METHOD =
@@ -157,29 +157,29 @@ class HostilePeersTest {
     }
 
     @Test
-    void aStrangerCanOnlyProbe() throws Exception {
+    void anUnknownNodeCanOnlyProbe() throws Exception {
         followLeader();
         PeerPort served = node(VICTIM).peers().port();
         served.serveCalls(METHOD, CompletableFuture::completedFuture);
         served.serveStreams(METHOD, stream -> stream.send(Empty.getDefaultInstance()));
-        RaftServerRpc stranger = rpc(STRANGER);
-        PeerPort port = node(STRANGER).peers().port();
+        RaftServerRpc stranger = rpc(UNKNOWN_NODE);
+        PeerPort port = node(UNKNOWN_NODE).peers().port();
         String unknown = "not a node of the cluster";
 
-        assertRefused(append(STRANGER, 0).setLeaderTerm(TERM + 1), STRANGER, unknown);
-        assertRefused(() -> stranger.requestVote(vote(STRANGER, TERM + 1)), unknown);
-        assertRefused(() -> stranger.installSnapshot(install(STRANGER).build()), unknown);
+        assertRefused(append(UNKNOWN_NODE, 0).setLeaderTerm(TERM + 1), UNKNOWN_NODE, unknown);
+        assertRefused(() -> stranger.requestVote(vote(UNKNOWN_NODE, TERM + 1)), unknown);
+        assertRefused(() -> stranger.installSnapshot(install(UNKNOWN_NODE).build()), unknown);
         assertRefused(
                 () -> stranger.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
-                        .setServerRequest(envelope(STRANGER))
+                        .setServerRequest(envelope(UNKNOWN_NODE))
                         .build()),
                 unknown);
         assertRefused(() -> port.open(VICTIM, METHOD, DEADLINE), unknown);
-        assertThat(call(STRANGER)).failsWithin(DEADLINE).withThrowableThat().withMessageContaining(unknown);
+        assertThat(call(UNKNOWN_NODE)).failsWithin(DEADLINE).withThrowableThat().withMessageContaining(unknown);
         assertRefused(append(VICTIM, 0).setLeaderTerm(TERM + 1), VICTIM, "the same id");
 
         assertThat(call(LEADER)).succeedsWithin(DEADLINE);
-        assertThat(node(STRANGER).peers().probe(GROUP, member(VICTIM))).isEqualTo(RemoteGroupState.WRITTEN);
+        assertThat(node(UNKNOWN_NODE).peers().probe(GROUP, member(VICTIM))).isEqualTo(RemoteGroupState.WRITTEN);
         assertThat(node(VICTIM).status(GROUP).orElseThrow().term()).isEqualTo(TERM);
 
         fenced.add(LEADER);
@@ -192,13 +192,14 @@ class HostilePeersTest {
     @Test
     void aMetadataReplicaWithoutALeaderFollowsOneUnknownNode() throws Exception {
         node(VICTIM).addGroup(GROUP, members);
-        assertRefused(firstAppend(STRANGER), STRANGER, "not a node of the cluster");
+        assertRefused(firstAppend(UNKNOWN_NODE), UNKNOWN_NODE, "not a node of the cluster");
 
         metadataGroup = Optional.of(GROUP);
 
-        assertAccepted(firstAppend(STRANGER), STRANGER);
-        assertAccepted(append(STRANGER, 0, records(1, 0)), STRANGER);
-        assertRefused(append(OTHER_STRANGER, 1).setLeaderTerm(TERM + 1), OTHER_STRANGER, "not a node of the cluster");
+        assertAccepted(firstAppend(UNKNOWN_NODE), UNKNOWN_NODE);
+        assertAccepted(append(UNKNOWN_NODE, 0, records(1, 0)), UNKNOWN_NODE);
+        assertRefused(
+                append(OTHER_UNKNOWN_NODE, 1).setLeaderTerm(TERM + 1), OTHER_UNKNOWN_NODE, "not a node of the cluster");
     }
 
     /** A replica that restarts while it joins finds itself in no configuration, and starts without an election timer. */
@@ -207,13 +208,13 @@ class HostilePeersTest {
         metadataGroup = Optional.of(GROUP);
         node(VICTIM).addGroup(GROUP, List.of(member(LEADER)));
 
-        assertAccepted(append(STRANGER, 0).clearPreviousLog().setInitializing(true), STRANGER);
+        assertAccepted(append(UNKNOWN_NODE, 0).clearPreviousLog().setInitializing(true), UNKNOWN_NODE);
         assertAccepted(
-                append(OTHER_STRANGER, 0)
+                append(OTHER_UNKNOWN_NODE, 0)
                         .clearPreviousLog()
                         .setInitializing(true)
                         .setLeaderTerm(TERM + 1),
-                OTHER_STRANGER);
+                OTHER_UNKNOWN_NODE);
     }
 
     @Test

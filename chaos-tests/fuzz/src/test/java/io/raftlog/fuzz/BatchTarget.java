@@ -26,7 +26,7 @@ import org.apache.kafka.common.utils.ByteBufferOutputStream;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * Validates record batches as a leader does. The law: a batch is refused, or raftlog's and Kafka's readers find the
+ * Validates record batches as a leader does. Invariant: a batch is refused, or raftlog's and Kafka's readers find the
  * same records in it, also after compaction.
  *
  * <p>An input is three option bytes and a batch, whose length and CRC are repaired. The first option is a codec with

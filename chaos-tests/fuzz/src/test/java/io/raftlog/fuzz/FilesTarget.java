@@ -33,8 +33,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Starts a node on a damaged copy of a data directory. The law: the node serves its replicas or quarantines them, or it
- * refuses to start and says where the damaged files are. It halts only at a committed entry that cannot be applied.
+ * Starts a node on a damaged copy of a data directory. Invariant: the node serves its replicas or quarantines them, or
+ * it refuses to start and says where the damaged files are. It halts only at a committed entry that cannot be applied.
  *
  * <p>A message is an edit instead of a file's content, because ids and times differ in each run. It has the kind of
  * file, a byte that selects among the files of that kind, an {@link Edit}, an offset of two bytes, and the new bytes.

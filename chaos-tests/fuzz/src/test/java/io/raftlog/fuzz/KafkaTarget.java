@@ -24,8 +24,8 @@ import org.apache.kafka.common.requests.ResponseHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to the Kafka port. A message is a header and a body; the length is added. The law: a closed connection,
- * or a response that matches Kafka's schema and has no internal error.
+ * Sends requests to the Kafka port. A message is a header and a body; the length is added. Invariant: a closed
+ * connection, or a response that matches Kafka's schema and has no internal error.
  */
 record KafkaTarget(FuzzedNode node) implements PortTarget {
     /** These wait for the other members of a group. */

@@ -27,8 +27,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends frames to the Raft port as a registered node. A message is the kind of a frame and its payload. The law: a closed
- * connection, or a reply that reports no broken invariant.
+ * Sends frames to the Raft port as a registered node. A message is the kind of a frame and its payload. Invariant: a
+ * closed connection, or a reply that reports no broken invariant.
  *
  * <p>Raft trusts its members, so valid frames may take over a group, delete the topic or remove the node. The node then
  * need not accept records. It must still answer clients, and it must be able to restart with what it has stored.

@@ -78,9 +78,9 @@ final class Workload implements AutoCloseable {
     }
 
     /**
-     * Starts the clients in stages: producers and consumers, then transactions, then the library's own workloads. If
-     * all clients started at once, nodes with cold JVMs would miss the short request timeouts, and the retries would
-     * keep them overloaded.
+     * Starts the clients in stages: producers and consumers, then transactions, then the workloads that only this
+     * client library supports. If all clients started at once, nodes with cold JVMs would miss the short request
+     * timeouts, and the retries would keep them overloaded.
      */
     void start() throws InterruptedException {
         for (int i = 0; i < threads.size(); i++) {

@@ -14,7 +14,7 @@ public final class Sequences {
      * The minimum time for which a partition keeps the state of an idle producer. A producer must not retry a batch
      * after this time, because the partition would accept it as the first batch of a new producer.
      */
-    public static final Duration REMEMBERED_FOR = Duration.ofMinutes(10);
+    public static final Duration MIN_PRODUCER_EXPIRATION = Duration.ofMinutes(10);
 
     /** The sequence that is {@code records} (not negative) after {@code sequence}. */
     public static int plus(int sequence, int records) {

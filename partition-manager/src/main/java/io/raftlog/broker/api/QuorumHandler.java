@@ -69,7 +69,7 @@ public record QuorumHandler(
                 .setNodeId(follower.nodeId())
                 .setVoter(voter)
                 .setLag(follower.entriesBehind())
-                .setSilentMs(follower.lastContactMs())
+                .setMsSinceLastContact(follower.lastContactMs())
                 .build();
     }
 }

@@ -286,7 +286,7 @@ public final class ConfigKeys {
                     PRODUCER_ID_EXPIRATION_MS,
                     LONG,
                     86_400_000L,
-                    between(Sequences.REMEMBERED_FOR.toMillis(), 31_536_000_000L),
+                    between(Sequences.MIN_PRODUCER_EXPIRATION.toMillis(), 31_536_000_000L),
                     LOW,
                     "Minimum time for which a partition keeps the sequence numbers of an idle producer: a batch"
                             + " retried within this time is recognised as a duplicate. In a partition with more than"

@@ -47,15 +47,15 @@ public final class TransactionGate {
     private static final Duration TYPICAL_LAG = Duration.ofMillis(100);
 
     /**
-     * Above this size of all waiting batches, their wait is cut short. Otherwise batches of invented producers would
-     * hold the node's memory for requests, at a fraction of the traffic that real ones need for that.
+     * Above this total size, waiting batches are shed early. Otherwise a little traffic with unknown producer ids could
+     * fill the pool of requests.
      */
     static final long MAX_WAITING_BYTES = 4 << 20;
 
     /** The heap of a waiting batch's futures and timer. */
     private static final int WAITER_BYTES = 1024;
 
-    /** Bounds the batches that arrive before the first ones are shed. Unknown producers get only half of the places. */
+    /** Bounds the batches that arrive before the first ones are shed. Unknown producers get only half of the slots. */
     static final int MAX_WAITING_BATCHES = 8_192;
 
     private static final Duration SHED_DELAY = Duration.ofMillis(250);

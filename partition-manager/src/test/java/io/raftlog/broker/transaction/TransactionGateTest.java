@@ -67,7 +67,7 @@ class TransactionGateTest {
     }
 
     @Test
-    void largeBatchesOfInventedProducersAreShedAndLaterBatchesAreNot() {
+    void largeBatchesOfUnknownProducersAreShedAndLaterBatchesAreNot() {
         var small = gate.number("", -2, (short) 0, partition, 100);
         var large = gate.number("", -2, (short) 0, partition, (int) TransactionGate.MAX_WAITING_BYTES);
         Runnable shed = timeouts.get(timeouts.size() - 1);
@@ -84,7 +84,7 @@ class TransactionGateTest {
     }
 
     @Test
-    void theNumberOfWaitingBatchesIsBoundedAndInventedProducersLeaveRoomForKnownOnes() {
+    void theNumberOfWaitingBatchesIsBoundedAndUnknownProducersLeaveRoomForKnownOnes() {
         // These producer ids have the same hash code.
         var flood = LongStream.rangeClosed(1, 2 * TransactionGate.MAX_WAITING_BATCHES)
                 .mapToObj(half -> gate.number("", half << 32 | half, (short) 0, partition, 61))

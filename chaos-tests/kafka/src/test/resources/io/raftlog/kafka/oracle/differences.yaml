@@ -105,7 +105,7 @@
 - subject: more than 4 MiB of batches that wait for their partitions to be added to transactions
   kafka: lets them wait for the transaction coordinator
   raftlog: returns `NOT_ENOUGH_REPLICAS`, which clients retry, to those that have waited for a quarter to half a second
-  reason: batches of invented producers would hold the node's memory for requests
+  reason: batches with unknown producer ids would hold the node's memory for requests
 
 - subject: the delete horizon bit, and undefined bits, in a producer's batch
   kafka: stores them

@@ -76,7 +76,7 @@ public enum Attack {
     TAGGED_FIELDS(Attack::taggedFields),
     /** Lists with more entries than a request may have: flat, nested and compressed. */
     HUGE_LISTS(Attack::hugeLists),
-    /** Lists that repeat a name with a large answer. */
+    /** Lists that repeat a name with a large response. */
     REPEATED_NAMES(Attack::repeatedNames),
     /** Lists whose keys are equal, or have the same hash code, in requests and in their responses. */
     COLLIDING_KEYS(Attack::collidingKeys),
@@ -88,9 +88,9 @@ public enum Attack {
     FORGED_BATCHES(Attack::forgedBatches),
     /** A client id that contains a line of a log. */
     FORGED_LOG_LINES(Attack::forgedLogLines),
-    /** Names that would leave a directory, and requests for a replica's files from a stranger. */
+    /** Names that would leave a directory, and requests for a replica's files from an unknown node. */
     PATHS(Attack::paths),
-    /** Proposals, appends and votes from a stranger, and from a caller that poses as another node. */
+    /** Proposals, appends and votes from an unknown node, and from a caller that poses as another node. */
     FORGED_RAFT_FRAMES(Attack::forgedRaftFrames),
     /** Large requests that never end, on all ports at once. */
     STALLED_REQUESTS(Attack::stalledRequests),
@@ -280,7 +280,7 @@ public enum Attack {
                     MemoryRecords.withRecords(Compression.of(codec).build(), new SimpleRecord(timestamp, zeros)));
             bombs.add(bomb);
             attacker.request(target.kafka(), 1, bomb);
-            attacker.awaitAnswers();
+            attacker.awaitResponses();
             attacker.request(target.kafka(), 1, listOffsets(target, timestamp, CONCURRENCY));
             attacker.request(target.kafka(), CONCURRENCY, listOffsets(target, timestamp, 1));
         }
@@ -325,9 +325,9 @@ public enum Attack {
             attacker.call(ClusterGrpc.getCreateTopicMethod(), create, CallOptions.DEFAULT);
             attacker.stall(target.http(), 1, ascii("GET /" + name + " HTTP/1.1\r\nHost: h\r\n\r\n"));
         }
-        byte[] stranger = RaftFrames.open(target.clusterId(), RaftFrames.STRANGER);
+        byte[] handshake = RaftFrames.open(target.clusterId(), RaftFrames.UNKNOWN_NODE);
         for (String method : List.of("partition-seeds", "metadata-seeds")) {
-            attacker.request(target.raft(), 1, Bytes.concat(stranger, RaftFrames.stream(method)));
+            attacker.request(target.raft(), 1, Bytes.concat(handshake, RaftFrames.stream(method)));
         }
     }
 
@@ -355,14 +355,14 @@ public enum Attack {
                 }
             }
             // All senders at once would exceed the port's connections, and be evicted before their frames are read.
-            attacker.awaitAnswers();
+            attacker.awaitResponses();
         }
     }
 
     /** Returns the ids that a caller of the Raft port claims: one that no node has, and those of all nodes. */
     private static int[] senders(Target target) {
         return IntStream.concat(
-                        IntStream.of(RaftFrames.STRANGER),
+                        IntStream.of(RaftFrames.UNKNOWN_NODE),
                         target.nodes().stream().mapToInt(id -> id))
                 .toArray();
     }
@@ -495,7 +495,7 @@ public enum Attack {
             for (int i = 0; i < CONCURRENCY; i++) {
                 attacker.request(target.kafka(), 1, request.apply(sent + i));
             }
-            attacker.awaitAnswers();
+            attacker.awaitResponses();
             if (attacker.kafkaResponses().stream()
                     .anyMatch(response ->
                             response.apiKey() == api && response.errorCounts().containsKey(Errors.POLICY_VIOLATION))) {

@@ -50,10 +50,10 @@ final class Attacker implements Closeable {
         final NodeAddress port;
         final SocketChannel socket;
         final ByteBuffer unsent;
-        final ByteBuffer answerLength = ByteBuffer.allocate(Integer.BYTES);
+        final ByteBuffer responseLength = ByteBuffer.allocate(Integer.BYTES);
 
         @Nullable
-        ByteBuffer answer;
+        ByteBuffer response;
 
         boolean awaitsAnswer;
 
@@ -71,7 +71,7 @@ final class Attacker implements Closeable {
                         ? socket.write(unsent.slice(unsent.position(), Math.min(unsent.remaining(), CHUNK_BYTES)))
                         : 0;
                 unsent.position(unsent.position() + sent);
-                awaitsAnswer = awaitsAnswer && !readAnswer();
+                awaitsAnswer = awaitsAnswer && !readResponse();
                 return sent > 0;
             } catch (IOException closedByNode) {
                 unsent.position(unsent.limit());
@@ -81,11 +81,11 @@ final class Attacker implements Closeable {
         }
 
         /** Returns whether the first frame that the node sends is complete. */
-        private boolean readAnswer() throws IOException {
-            if (answer == null && fill(answerLength)) {
-                answer = ByteBuffer.allocate(answerLength.getInt(0));
+        private boolean readResponse() throws IOException {
+            if (response == null && fill(responseLength)) {
+                response = ByteBuffer.allocate(responseLength.getInt(0));
             }
-            return answer != null && fill(answer);
+            return response != null && fill(response);
         }
 
         private boolean fill(ByteBuffer buffer) throws IOException {
@@ -101,8 +101,8 @@ final class Attacker implements Closeable {
     }
 
     /**
-     * Sends a complete request on each of several new connections to the Kafka or the Raft port. The node must answer or
-     * close each.
+     * Sends a complete request on each of several new connections to the Kafka or the Raft port. The node must respond
+     * or close each.
      */
     void request(NodeAddress port, int count, byte[] request) throws IOException {
         open(port, count, request, true);
@@ -176,9 +176,9 @@ final class Attacker implements Closeable {
 
     /**
      * Lets the {@link Bystander} call while the node works on the requests so far. Then blocks until each of them has an
-     * answer or a closed connection. The timeout starts again with each one, so a slow machine may take longer.
+     * response or a closed connection. The timeout starts again with each one, so a slow machine may take longer.
      */
-    void awaitAnswers() throws IOException {
+    void awaitResponses() throws IOException {
         flush();
         new Bystander(target).call();
         long progressNanos = System.nanoTime();
@@ -188,7 +188,7 @@ final class Attacker implements Closeable {
             if (sent || after < before) {
                 progressNanos = System.nanoTime();
             } else if (System.nanoTime() - progressNanos > Victim.TIMEOUT.toNanos()) {
-                throw new IOException(after + " requests got neither an answer nor a closed connection in "
+                throw new IOException(after + " requests got neither a response nor a closed connection in "
                         + Victim.TIMEOUT.toSeconds() + " s");
             }
             before = after;
@@ -206,10 +206,10 @@ final class Attacker implements Closeable {
     List<AbstractResponse> kafkaResponses() {
         List<AbstractResponse> responses = new ArrayList<>();
         for (Connection connection : connections) {
-            ByteBuffer answer = connection.answer;
-            if (connection.port.equals(target.kafka()) && answer != null && !answer.hasRemaining()) {
+            ByteBuffer response = connection.response;
+            if (connection.port.equals(target.kafka()) && response != null && !response.hasRemaining()) {
                 responses.add(KafkaFrames.response(
-                        connection.unsent.array(), answer.duplicate().flip()));
+                        connection.unsent.array(), response.duplicate().flip()));
             }
         }
         return responses;

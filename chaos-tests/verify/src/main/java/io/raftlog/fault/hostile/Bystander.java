@@ -50,7 +50,7 @@ public record Bystander(Target target) {
             port = "HTTP";
             checkLiveness();
             port = "Raft";
-            exchange(target.raft(), RaftFrames.open(target.clusterId(), RaftFrames.STRANGER));
+            exchange(target.raft(), RaftFrames.open(target.clusterId(), RaftFrames.UNKNOWN_NODE));
         } catch (IOException | StatusRuntimeException e) {
             throw new IOException("another client was not served on the " + port + " port: " + e, e);
         }

@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * Forges frames for the Raft port, as a stranger would: without the node's classes. A test compares the encoding with
+ * Forges frames for the Raft port, as an attacker would: without the node's classes. A test compares the encoding with
  * the node's own.
  */
 public final class RaftFrames {
@@ -18,7 +18,7 @@ public final class RaftFrames {
     static final int MAX_KIND = 16;
 
     /** A node id that no local cluster has. */
-    static final int STRANGER = 99;
+    static final int UNKNOWN_NODE = 99;
 
     private static final byte VOTE = 2;
     private static final byte PROPOSE = 6;

@@ -19,13 +19,13 @@ import java.util.function.Function;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
- * A node under attack. The law: every complete request gets an answer or a closed connection, and another client is
+ * A node under attack. Invariant: every complete request gets a response or a closed connection, and another client is
  * served during and after each attack.
  *
  * <p>The attacks use a topic of their own. Immutable.
  */
 public final class Victim {
-    /** How long a caller waits for an answer. It is shorter than the timeouts that end a stalled request. */
+    /** How long a caller waits for a response. It is shorter than the timeouts that end a stalled request. */
     public static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** The usual number of partitions, with which the topic's metadata is much larger than its name. */
@@ -86,7 +86,7 @@ public final class Victim {
     public List<AbstractResponse> endure(Attack attack, Random random) {
         try (Attacker attacker = new Attacker(target)) {
             attack.launch(target, attacker, random);
-            attacker.awaitAnswers();
+            attacker.awaitResponses();
             new Bystander(target).call();
             return attacker.kafkaResponses();
         } catch (IOException e) {

@@ -24,7 +24,7 @@ final class RecreationWorkload extends TopicWorkload {
      * The pause after a deletion. As in Kafka, replicas learn of a deletion only after it was acknowledged, and keep
      * accepting records until then.
      */
-    private static final Duration AFTER_DELETION = Duration.ofSeconds(2);
+    private static final Duration DELETION_DELAY = Duration.ofSeconds(2);
 
     private final RecordedTopic topic;
     private final TopicWriter writer;
@@ -60,7 +60,7 @@ final class RecreationWorkload extends TopicWorkload {
         try {
             topic.delete();
             if (created > 0) {
-                Thread.sleep(AFTER_DELETION.toMillis());
+                Thread.sleep(DELETION_DELAY.toMillis());
             }
             topic.create(Map.of(
                     TopicConfig.COMPRESSION_TYPE_CONFIG, COMPRESSION_TYPES.get(created % COMPRESSION_TYPES.size())));

@@ -27,7 +27,7 @@ final class ProducerBatch {
      * How long a batch in doubt may be retried: the expiry time of producer state, minus a margin for the last attempt.
      */
     private static final long MAX_RETRY_WINDOW_NANOS =
-            Sequences.REMEMBERED_FOR.minusMinutes(1).toNanos();
+            Sequences.MIN_PRODUCER_EXPIRATION.minusMinutes(1).toNanos();
 
     private final RecordBatchBuilder records;
     private final List<DeliveryCallback> deliveries;

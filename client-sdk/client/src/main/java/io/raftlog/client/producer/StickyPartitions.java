@@ -20,7 +20,7 @@ final class StickyPartitions {
      * The maximum time on one partition. It is long enough for records to share Raft entries, and short enough not to
      * starve the consumers of other partitions.
      */
-    static final long MAX_STAY_NANOS = 50_000_000;
+    static final long MAX_STICKY_NANOS = 50_000_000;
 
     /** The maximum number of consecutive full batches for one partition. */
     static final int MAX_FULL_BATCHES = 8;
@@ -31,30 +31,31 @@ final class StickyPartitions {
      * @param order the round-robin order of the partitions
      * @param index the position of the current partition in {@code order}
      */
-    private record Stay(List<Integer> order, int index, int fullBatches, long sinceNanos) {
+    private record StickyState(List<Integer> order, int index, int fullBatches, long sinceNanos) {
         int partition() {
             return order.get(index);
         }
 
         boolean isExpired(long nowNanos) {
-            return nowNanos - sinceNanos >= MAX_STAY_NANOS;
+            return nowNanos - sinceNanos >= MAX_STICKY_NANOS;
         }
 
-        Stay next(int partitionCount, long nowNanos) {
+        StickyState next(int partitionCount, long nowNanos) {
             return index + 1 < order.size()
-                    ? new Stay(order, index + 1, 0, nowNanos)
-                    : new Stay(shuffled(partitionCount, partition()), 0, 0, nowNanos);
+                    ? new StickyState(order, index + 1, 0, nowNanos)
+                    : new StickyState(shuffled(partitionCount, partition()), 0, 0, nowNanos);
         }
     }
 
-    private final Map<UUID, Stay> stays = new ConcurrentHashMap<>();
+    private final Map<UUID, StickyState> states = new ConcurrentHashMap<>();
 
     int partition(CachedTopic topic, long nowNanos) {
-        Stay known = stays.get(topic.id());
+        StickyState known = states.get(topic.id());
         return (known != null
                         ? known
-                        : stays.computeIfAbsent(
-                                topic.id(), id -> new Stay(shuffled(topic.partitionCount(), -1), 0, 0, nowNanos)))
+                        : states.computeIfAbsent(
+                                topic.id(),
+                                id -> new StickyState(shuffled(topic.partitionCount(), -1), 0, 0, nowNanos)))
                 .partition();
     }
 
@@ -63,23 +64,23 @@ final class StickyPartitions {
      * consecutive batches of one partition share a request; without one, staying would only delay other partitions.
      */
     void filledBatch(CachedTopic topic, int partition, boolean backlogged, long nowNanos) {
-        stays.computeIfPresent(topic.id(), (id, known) -> {
+        states.computeIfPresent(topic.id(), (id, known) -> {
             if (known.partition() != partition) {
                 return known;
             }
             int full = known.fullBatches() + 1;
             return backlogged && full < MAX_FULL_BATCHES && !known.isExpired(nowNanos)
-                    ? new Stay(known.order(), known.index(), full, known.sinceNanos())
+                    ? new StickyState(known.order(), known.index(), full, known.sinceNanos())
                     : known.next(topic.partitionCount(), nowNanos);
         });
     }
 
     /**
-     * Called when a batch was sent before it was full. Switches only after {@link #MAX_STAY_NANOS}, so that the next
+     * Called when a batch was sent before it was full. Switches only after {@link #MAX_STICKY_NANOS}, so that the next
      * batch has a chance to fill.
      */
     void mayLeave(CachedTopic topic, int partition, long nowNanos) {
-        Stay known = stays.get(topic.id());
+        StickyState known = states.get(topic.id());
         if (known != null && known.isExpired(nowNanos)) {
             leave(topic, partition, nowNanos);
         }
@@ -87,7 +88,7 @@ final class StickyPartitions {
 
     /** Switches to the next partition, if {@code partition} is the current one. */
     void leave(CachedTopic topic, int partition, long nowNanos) {
-        stays.computeIfPresent(
+        states.computeIfPresent(
                 topic.id(),
                 (id, known) -> known.partition() == partition ? known.next(topic.partitionCount(), nowNanos) : known);
     }

@@ -25,7 +25,7 @@ final class WrongPort {
     /** Kafka's ApiVersions request, version 0: length, API key, version, correlation id and an empty client id. */
     private static final byte[] KAFKA_REQUEST =
             HexFormat.of().parseHex("0000000a" + "0012" + "0000" + "726c6f67" + "0000");
-    /** The correlation id, which follows the length of the response. */
+    /** The correlation id of {@link #KAFKA_REQUEST}. A Kafka response repeats it after its 4-byte length. */
     private static final byte[] KAFKA_RESPONSE = HexFormat.of().parseHex("726c6f67");
 
     private static final int MAX_PORT = 65_535;
@@ -50,7 +50,7 @@ final class WrongPort {
                     given + " is a port for Kafka clients",
                     clientPort(given, clusterAt, sibling(given, DefaultPorts.KAFKA), DefaultPorts.CLIENT)));
         }
-        // The Raft port closes a stranger's connection without a response, as does a proxy whose node is down.
+        // The Raft port closes a connection of another protocol without a response, as does a proxy whose node is down.
         // Only a client port at the matching offset tells the two apart.
         return clientPort(given, clusterAt, sibling(given, DefaultPorts.RAFT))
                 .map(found -> failure(

@@ -169,7 +169,7 @@ class PartitionLaneTest {
     @Test
     void aBatchInDoubtIsNotResentOnceItsProducerMayHaveExpired() {
         long deadline = Duration.ofDays(1).toNanos();
-        long remembered = Sequences.REMEMBERED_FOR.toNanos();
+        long remembered = Sequences.MIN_PRODUCER_EXPIRATION.toNanos();
         lane.begin(FIRST);
         add(1, deadline);
         sent();
@@ -194,7 +194,7 @@ class PartitionLaneTest {
         batches.get(0).sentAt(0);
         refused(0, ErrorCode.NOT_LEADER);
 
-        lane.expire(Sequences.REMEMBERED_FOR.toNanos());
+        lane.expire(Sequences.MIN_PRODUCER_EXPIRATION.toNanos());
 
         assertThat(sent()).containsExactly(batches.get(0));
     }

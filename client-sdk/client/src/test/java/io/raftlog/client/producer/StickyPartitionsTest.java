@@ -21,9 +21,9 @@ class StickyPartitionsTest {
         CachedTopic topic = topic(4);
         int first = sticky.partition(topic, 0);
 
-        sticky.mayLeave(topic, first, StickyPartitions.MAX_STAY_NANOS - 1);
+        sticky.mayLeave(topic, first, StickyPartitions.MAX_STICKY_NANOS - 1);
         assertThat(sticky.partition(topic, 0)).isEqualTo(first);
-        sticky.mayLeave(topic, first, StickyPartitions.MAX_STAY_NANOS);
+        sticky.mayLeave(topic, first, StickyPartitions.MAX_STICKY_NANOS);
         assertThat(sticky.partition(topic, 0)).isNotEqualTo(first);
     }
 

@@ -29,7 +29,7 @@ public final class RaftPortLinks implements PeerLinks {
      * How long a stream stays open after its node is suspected. A machine that loses power does not close its
      * connections, so a silent stream must be reopened eventually.
      */
-    private static final Duration REOPEN_AFTER = Duration.ofSeconds(10);
+    private static final Duration REOPEN_DELAY = Duration.ofSeconds(10);
 
     private final PeerPort port;
     private final Duration readTimeout;
@@ -38,7 +38,7 @@ public final class RaftPortLinks implements PeerLinks {
 
     public RaftPortLinks(PeerPort port, LivenessSettings settings) {
         this.port = port;
-        this.readTimeout = settings.suspectAfter().plus(REOPEN_AFTER);
+        this.readTimeout = settings.suspectAfter().plus(REOPEN_DELAY);
     }
 
     @Override

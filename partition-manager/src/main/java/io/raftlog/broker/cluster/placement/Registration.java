@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 public final class Registration {
     private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
-    private static final Duration DONE = Duration.ofDays(1);
+    private static final Duration IDLE_DELAY = Duration.ofDays(1);
 
     private final RegisteredNode node;
     private final MetadataReplica replica;
@@ -86,7 +86,7 @@ public final class Registration {
     /** Tries once to register. Returns the delay before the next attempt. */
     public Duration attempt() throws InterruptedException {
         if (outcome.isDone()) {
-            return DONE;
+            return IDLE_DELAY;
         }
         try {
             MetadataReplica.State state = replica.prepare();
@@ -95,7 +95,7 @@ public final class Registration {
             }
             if (state == MetadataReplica.State.LOST && replica.isOnlyFounder()) {
                 outcome.completeExceptionally(metadataLost());
-                return DONE;
+                return IDLE_DELAY;
             }
             if (state == MetadataReplica.State.LOST) {
                 propose(Commands.replaceMetadataReplica(node.nodeId(), node.directoryId()));
@@ -124,7 +124,7 @@ public final class Registration {
         } catch (IOException e) {
             LOG.warn("cannot open this node's replica of the metadata; it will be retried", e);
         }
-        return outcome.isDone() ? DONE : RETRY_BACKOFF;
+        return outcome.isDone() ? IDLE_DELAY : RETRY_BACKOFF;
     }
 
     /** Raises a new cluster to the highest level, because it has no data that an older version would have to read. */

@@ -129,21 +129,21 @@ public final class RecoveryCoordinator {
                     .distinct()
                     .toList();
         } while (!found.isEmpty());
-        List<RaftMember> silent = nodes.values().stream()
+        List<RaftMember> unreachable = nodes.values().stream()
                 .filter(node -> !surveys.containsKey(node.nodeId()))
                 .toList();
-        return silent.isEmpty()
+        return unreachable.isEmpty()
                 ? surveys
                 : resurvey(
                         nodes.values().stream()
-                                .filter(node -> !silent.contains(node))
+                                .filter(node -> !unreachable.contains(node))
                                 .toList(),
-                        silent);
+                        unreachable);
     }
 
     /** Surveys nodes that have responded before. Throws if one of them does not respond now. */
-    private Map<Integer, NodeSurvey> resurvey(List<RaftMember> nodes, List<RaftMember> silent) {
-        Map<Integer, NodeSurvey> surveys = survey(nodes, silent);
+    private Map<Integer, NodeSurvey> resurvey(List<RaftMember> nodes, List<RaftMember> unreachable) {
+        Map<Integer, NodeSurvey> surveys = survey(nodes, unreachable);
         for (RaftMember node : nodes) {
             if (!surveys.containsKey(node.nodeId())) {
                 throw unavailable(ErrorCode.NOT_READY, node.nodeId(), "it has stopped responding");
@@ -153,9 +153,10 @@ public final class RecoveryCoordinator {
     }
 
     /** Surveys these nodes and this one. */
-    private Map<Integer, NodeSurvey> survey(Collection<RaftMember> nodes, List<RaftMember> silent) {
-        SurveyRequest request =
-                SurveyRequest.newBuilder().addAllSilent(addresses(silent)).build();
+    private Map<Integer, NodeSurvey> survey(Collection<RaftMember> nodes, List<RaftMember> unreachable) {
+        SurveyRequest request = SurveyRequest.newBuilder()
+                .addAllUnreachable(addresses(unreachable))
+                .build();
         List<RaftMember> others =
                 nodes.stream().filter(node -> node.nodeId() != nodeId).toList();
         Map<Integer, NodeSurvey> surveys = PeerResponses.of(port, others, Survivor.SURVEY, request, CALL_TIMEOUT);

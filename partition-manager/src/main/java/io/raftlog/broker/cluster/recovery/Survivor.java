@@ -76,7 +76,7 @@ public final class Survivor implements AutoCloseable {
     private static final PeerPort.Method<RecoveryOrder, Empty> CONFIRM =
             PeerPort.Method.forAnyNode("recovery-confirm", RecoveryOrder.parser(), Empty.parser());
 
-    /** A new replica refuses any higher term as absurd. */
+    /** The highest term that a new replica accepts. */
     private static final long MAX_TERM = 1L << 30;
 
     private static final int MAX_QUEUED_CALLS = 4;
@@ -165,8 +165,8 @@ public final class Survivor implements AutoCloseable {
             survey.setImage(replay(own.get().last()));
         }
 
-        if (request.getSilentCount() > 0) {
-            survey.addAllHeard(heard(request, MetadataReplay.imageOf(survey.build())));
+        if (request.getUnreachableCount() > 0) {
+            survey.addAllReached(reached(request, MetadataReplay.imageOf(survey.build())));
         }
 
         Set<PartitionId> partitions = new HashSet<>(replicas.onDisk());
@@ -209,11 +209,11 @@ public final class Survivor implements AutoCloseable {
         return ReplicaSurvey.newBuilder().setClosed(mayBeIntact).setQuarantined(!mayBeIntact);
     }
 
-    /** Returns the silent nodes that respond to this node. */
-    private Set<Integer> heard(SurveyRequest request, MetadataImage replayed) {
-        List<Integer> silent =
-                request.getSilentList().stream().map(NodeAt::getNodeId).toList();
-        return responding(silent, replayed, LostMajorityCheck.PRESENCE, Empty.getDefaultInstance());
+    /** Returns the unreachable nodes that respond to this node. */
+    private Set<Integer> reached(SurveyRequest request, MetadataImage replayed) {
+        List<Integer> unreachable =
+                request.getUnreachableList().stream().map(NodeAt::getNodeId).toList();
+        return responding(unreachable, replayed, LostMajorityCheck.PRESENCE, Empty.getDefaultInstance());
     }
 
     /**

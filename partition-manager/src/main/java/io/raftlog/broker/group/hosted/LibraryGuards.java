@@ -152,7 +152,10 @@ final class LibraryGuards {
         }
     }
 
-    /** Returns nothing for an absent assignment, and for a malformed one, which the library refuses itself. */
+    /**
+     * Returns an empty list if the assignment is absent or malformed. Kafka's coordinator refuses a malformed one
+     * itself.
+     */
     private static List<TopicPartition> assignmentOf(ClassicGroupMember member) {
         try {
             return ConsumerProtocol.deserializeAssignment(ByteBuffer.wrap(member.assignment()))

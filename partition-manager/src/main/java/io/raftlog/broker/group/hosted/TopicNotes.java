@@ -25,7 +25,10 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
  * <p>Confined to the coordinator's thread.
  */
 record TopicNotes(GroupIndex index, Supplier<MetadataImage> image) {
-    /** Returns the result with an added note for each topic that the group reads for the first time. */
+    /**
+     * Adds a record with the partition count of each topic that the group is assigned, or commits to, for the first
+     * time.
+     */
     <T> CoordinatorResult<T, CoordinatorRecord> note(String groupId, CoordinatorResult<T, CoordinatorRecord> result) {
         Set<Uuid> topics = new HashSet<>();
         for (CoordinatorRecord record : result.records()) {

@@ -133,7 +133,7 @@ final class CallLimits {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object bytes) {
-            // gRPC adds its handler when the protocol is negotiated.
+            // gRPC adds its HTTP/2 handler only after protocol negotiation, so each read looks for it until it exists.
             Http2ConnectionHandler grpc = http2 == null ? context.pipeline().get(Http2ConnectionHandler.class) : null;
             if (grpc != null) {
                 http2 = grpc.connection();

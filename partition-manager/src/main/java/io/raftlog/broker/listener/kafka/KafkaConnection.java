@@ -84,7 +84,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private final RequestFrames frames;
     private final Slot slot;
     private final MemoryPool responses;
-    private final Turns turns;
+    private final ResumeQueue resumeQueue;
     private final Duration maxIdle;
     /**
      * Requests that are read but not started. Produce requests that start together can share an entry of the Raft log.
@@ -112,7 +112,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** The memory of the unflushed responses. Records that are sent from their file take none. */
     private long unflushedBytes;
 
-    /** Counts {@link #unflushedBytes} while the socket does not take them. */
+    /** The lease that charges {@link #unflushedBytes} to the pool of responses while the socket buffer is full. */
     private @Nullable Lease unread;
 
     private long lastActivityNanos;
@@ -125,11 +125,11 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             RequestFrames frames,
             Slot slot,
             MemoryPool responses,
-            Turns turns,
+            ResumeQueue resumeQueue,
             Duration maxIdle) {
         this.slot = slot;
         this.responses = responses;
-        this.turns = turns;
+        this.resumeQueue = resumeQueue;
         this.apis = apis;
         this.errorLog = errorLog;
         this.frames = frames;
@@ -353,7 +353,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private void yieldIfDue(ChannelHandlerContext context) {
         if (rounds >= MAX_ROUNDS && nextTurn == null) {
             nextTurn = () -> resume(context);
-            turns.add(context.executor(), nextTurn);
+            resumeQueue.add(context.executor(), nextTurn);
         }
     }
 
@@ -503,7 +503,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     @Override
     public void channelInactive(ChannelHandlerContext context) {
         if (nextTurn != null) {
-            turns.remove(context.executor(), nextTurn);
+            resumeQueue.remove(context.executor(), nextTurn);
         }
         queued.forEach(request -> request.frame().memory().release());
         queued.clear();

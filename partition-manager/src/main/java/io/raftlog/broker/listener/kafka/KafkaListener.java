@@ -46,7 +46,7 @@ public final class KafkaListener implements AutoCloseable {
         int maxRequestBytes = backend.config().kafka().orElseThrow().maxRequestBytes();
         Duration maxIdle = backend.config().limits().maxIdle();
         ClientErrorLog faults = new ClientErrorLog();
-        Turns turns = new Turns();
+        ResumeQueue resumeQueue = new ResumeQueue();
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-kafka", true), NioIoHandler.newFactory());
         Channel server = BoundedAcceptor.bind(listen, network, budgets.kafkaConnections(), (connection, slot) -> {
@@ -55,7 +55,7 @@ public final class KafkaListener implements AutoCloseable {
                     .pipeline()
                     .addLast(
                             frames,
-                            new KafkaConnection(apis, faults, frames, slot, budgets.responses(), turns, maxIdle));
+                            new KafkaConnection(apis, faults, frames, slot, budgets.responses(), resumeQueue, maxIdle));
         });
         return new KafkaListener(server, listen, network, fetches);
     }

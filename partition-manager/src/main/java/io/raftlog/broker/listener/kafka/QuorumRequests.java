@@ -73,7 +73,7 @@ final class QuorumRequests {
                 .setLeaderEpoch(Math.toIntExact(quorum.getTerm()))
                 .setHighWatermark(quorum.getHighWatermark());
         for (MetadataQuorum.Replica replica : quorum.getReplicasList()) {
-            long lastContactMs = clock.millis() - replica.getSilentMs();
+            long lastContactMs = clock.millis() - replica.getMsSinceLastContact();
             var state = new ReplicaState()
                     .setReplicaId(replica.getNodeId())
                     .setLogEndOffset(Math.max(0, quorum.getHighWatermark() - replica.getLag()))

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("UndefinedEquals") // Kafka's messages compare these collections as lists.
 public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection.Element>
         extends AbstractCollection<E> {
-    /** The links of an element that is in no collection. */
+    /** The value of an element's {@code prev} and {@code next} while it is in no collection. */
     public static final int INVALID_INDEX = -2;
 
     private static final int LINKED = 0;

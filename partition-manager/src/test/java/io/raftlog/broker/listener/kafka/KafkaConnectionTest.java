@@ -724,7 +724,13 @@ class KafkaConnectionTest {
         return new EmbeddedChannel(
                 frames,
                 new KafkaConnection(
-                        apis, new ClientErrorLog(), frames, slot, responses, new Turns(), Duration.ofMinutes(10))) {
+                        apis,
+                        new ClientErrorLog(),
+                        frames,
+                        slot,
+                        responses,
+                        new ResumeQueue(),
+                        Duration.ofMinutes(10))) {
             @Override
             protected SocketAddress remoteAddress0() {
                 return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);

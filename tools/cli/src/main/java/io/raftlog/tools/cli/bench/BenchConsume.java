@@ -22,7 +22,7 @@ final class BenchConsume extends BenchSubcommand {
     /** The command's output with {@code -o json}. */
     private record Report(Parameters parameters, ConsumeBench.Result result) {}
 
-    private record Parameters(String topic, int partitions, int replicas, long mostRecords) {}
+    private record Parameters(String topic, int partitions, int replicas, long maxRecords) {}
 
     @Override
     protected ExitCode run() throws Exception {

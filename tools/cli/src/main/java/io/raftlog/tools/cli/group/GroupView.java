@@ -42,7 +42,7 @@ record GroupView(
         List<Member> members,
         String why) {
     /** A record whose processing takes longer than this counts as slow. */
-    private static final Duration SLOW = Duration.ofSeconds(10);
+    private static final Duration SLOW_THRESHOLD = Duration.ofSeconds(10);
 
     /**
      * The state of one partition.
@@ -144,7 +144,7 @@ record GroupView(
 
     private static boolean isSlow(GroupLag.Partition lag) {
         return lag.inFlight()
-                .filter(record -> record.since().compareTo(SLOW) >= 0)
+                .filter(record -> record.since().compareTo(SLOW_THRESHOLD) >= 0)
                 .isPresent();
     }
 
@@ -157,7 +157,7 @@ record GroupView(
             return lag.records().orElse(1) > 0 ? "no member is running" : "";
         }
         Optional<String> stalled = group.members().stream()
-                .filter(member -> member.idle().compareTo(SLOW) >= 0)
+                .filter(member -> member.idle().compareTo(SLOW_THRESHOLD) >= 0)
                 .max(Comparator.comparing(GroupDescription.Member::idle))
                 .map(GroupView::stalled);
         for (GroupDescription.Member member : group.members()) {

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Thread-safe. Each method must be called on the event loop that it is given.
  */
-final class Turns {
+final class ResumeQueue {
     /** A loop has an entry exactly while {@link #resumeNext} is scheduled on it. */
     private final Map<EventExecutor, Set<Runnable>> waiting = new ConcurrentHashMap<>();
 

@@ -14,10 +14,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class TurnsTest {
+class ResumeQueueTest {
     private final EventLoopGroup network = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final EventLoop loop = network.next();
-    private final Turns turns = new Turns();
+    private final ResumeQueue resumeQueue = new ResumeQueue();
 
     @AfterEach
     void stop() {
@@ -31,14 +31,14 @@ class TurnsTest {
         Runnable closed = () -> order.add("closed");
 
         loop.execute(() -> {
-            turns.add(loop, () -> {
+            resumeQueue.add(loop, () -> {
                 order.add("first");
                 loop.execute(() -> order.add("other"));
-                turns.add(loop, () -> done.complete(order));
+                resumeQueue.add(loop, () -> done.complete(order));
             });
-            turns.add(loop, closed);
-            turns.add(loop, () -> order.add("second"));
-            turns.remove(loop, closed);
+            resumeQueue.add(loop, closed);
+            resumeQueue.add(loop, () -> order.add("second"));
+            resumeQueue.remove(loop, closed);
         });
 
         assertThat(done).succeedsWithin(Duration.ofSeconds(30)).isEqualTo(List.of("first", "other", "second"));
