@@ -315,6 +315,9 @@ class FullHeapTest {
                         "GC.class_histogram")
                 .start();
         String histogram = new String(jcmd.getInputStream().readAllBytes(), UTF_8).strip();
+        assertThat(histogram)
+                .as("the heap of a node that still runs; see %s", folder)
+                .contains("Total");
         long bytes = Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
         System.out.printf(Locale.ROOT, "%,d KiB of live heap after %s%n", bytes >> 10, after);
         return bytes;

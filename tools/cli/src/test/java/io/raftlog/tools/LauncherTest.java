@@ -153,6 +153,15 @@ class LauncherTest {
     }
 
     @Test
+    void aNodeRetriesAllocationsLongerWhereNativeCodeBlocksTheCollector() throws Exception {
+        assertThat(run(dist.resolve("bin/raftlog"), "server", "start").out()).contains("GCLockerRetryAllocationCount");
+
+        javaVersion("25.0.1");
+
+        assertThat(run(dist.resolve("bin/raftlog"), "server", "start").out()).doesNotContain("GCLocker");
+    }
+
+    @Test
     void anOldJavaIsRefusedByItsVersion() throws Exception {
         javaVersion("11.0.2");
 

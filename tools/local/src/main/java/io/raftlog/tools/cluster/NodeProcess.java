@@ -28,6 +28,12 @@ final class NodeProcess {
     /** From this version on, Java warns about native libraries without {@code --enable-native-access}. */
     private static final int NATIVE_ACCESS_WARNING_SINCE = 24;
 
+    /**
+     * Before this version, G1 cannot collect while a codec is in native code. By default an allocation then fails after
+     * two retries, even if the heap is full of garbage (JDK-8192647).
+     */
+    private static final int REGION_PINNING_SINCE = 22;
+
     private NodeProcess() {}
 
     /** Writes the node's configuration and JVM options. Its data is not touched. */
@@ -81,6 +87,9 @@ final class NodeProcess {
         command.addAll(List.of("sh", "-c", "umask 077; exec \"$@\"", "sh"));
         command.addAll(node.place().launcher());
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        if (Runtime.version().feature() < REGION_PINNING_SINCE) {
+            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:GCLockerRetryAllocationCount=100"));
+        }
         command.add("@" + folder.resolve("jvm.options"));
         if (Runtime.version().feature() >= NATIVE_ACCESS_WARNING_SINCE) {
             command.add("--enable-native-access=ALL-UNNAMED");
