@@ -20,7 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 class KafkaWorkloadsTest {
     private static final String RAFT = "127.0.0.1:22381";
     private static final String KAFKA = "127.0.0.1:22382";
-    private static final Duration WORK = Duration.ofSeconds(10);
+
+    /** Each workload must complete a round before the restart. On a busy machine that takes more than 10 s. */
+    private static final Duration WORK = Duration.ofSeconds(30);
+
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     @TempDir
@@ -45,8 +48,7 @@ class KafkaWorkloadsTest {
 
             assertThat(result.examples()).isEmpty();
             assertThat(result.problems()).isEmpty();
-            // Check only the Kafka workloads for coverage. On a slow machine, the others may do too little in ten
-            // seconds.
+            // Check only the Kafka workloads for coverage. On a slow machine, the others may do too little.
             assertThat(result.vacuous())
                     .noneMatch(reason -> result.workloads().keySet().stream().anyMatch(reason::startsWith));
             assertThat(result.workloads())
