@@ -126,7 +126,8 @@ class UnreachablePortsTest {
                 """.formatted(CONFIG, hosts.address("rl3")));
         await(hosts, "rl3", JOURNAL, "ready in");
         // This connects rl3's health check to rl2's old address.
-        await(hosts, "rl3", HEALTH, "node 2 has no Kafka port");
+        String health = HEALTH.replace("127.0.0.1", hosts.address("rl3"));
+        await(hosts, "rl3", health, "node 2 has no Kafka port");
 
         hosts.run("rl2", "systemctl stop raftlog");
         hosts.move("rl2");
@@ -134,7 +135,7 @@ class UnreachablePortsTest {
         assertThat(awaitHealthy(hosts))
                 .as("notices that blame the operator")
                 .noneMatch(notice -> notice.contains("firewalls") || notice.contains("the node listens on"));
-        assertThat(hosts.run("rl3", HEALTH))
+        assertThat(hosts.run("rl3", health))
                 .as("the first check after the move")
                 .contains("status 200");
     }
