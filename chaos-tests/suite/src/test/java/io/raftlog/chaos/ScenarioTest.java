@@ -125,7 +125,7 @@ class ScenarioTest {
         NodeCables cables = NodeCables.create(LAYOUT.nodes());
 
         assertValid(
-                LAYOUT.withPlaces(cables.places()),
+                LAYOUT.withLocations(cables.locations()),
                 cluster -> Testbed.withCables(cluster, SEED, cables),
                 fault(FaultKind.UNPLUG, 6));
     }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.fault.system.SystemTool;
 import io.raftlog.tools.cluster.NodeClassPath;
-import io.raftlog.tools.cluster.NodePlace;
+import io.raftlog.tools.cluster.NodeLocation;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -148,7 +148,8 @@ final class NetworkHosts implements AutoCloseable {
         systemctl.toFile().setExecutable(true);
         Process machine = new ProcessBuilder(
                         "nsenter",
-                        "--net=/run/netns/" + place(number).networkNamespace().orElseThrow(),
+                        "--net=/run/netns/"
+                                + location(number).networkNamespace().orElseThrow(),
                         "unshare",
                         "--mount",
                         "--uts",
@@ -167,15 +168,15 @@ final class NetworkHosts implements AutoCloseable {
                 .redirectErrorStream(true)
                 .start();
         machines.put(name, machine);
-        addresses.putIfAbsent(name, place(number).host());
+        addresses.putIfAbsent(name, location(number).host());
         String line = machine.inputReader().readLine();
         if (!(name + " is on").equals(line)) {
             throw new IOException("cannot start machine " + name + ": " + line);
         }
     }
 
-    private NodePlace place(int number) {
-        return Objects.requireNonNull(cables.places().get(number));
+    private NodeLocation location(int number) {
+        return Objects.requireNonNull(cables.locations().get(number));
     }
 
     /** Writes {@code /etc/hosts}. A machine's own name resolves to a loopback address, as on Debian. */

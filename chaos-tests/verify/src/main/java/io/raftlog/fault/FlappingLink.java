@@ -1,11 +1,11 @@
 package io.raftlog.fault;
 
 import io.raftlog.tools.proxy.LinkCondition;
-import io.raftlog.tools.proxy.Passage;
+import io.raftlog.tools.proxy.LinkState;
 import java.time.Duration;
 
 /** Cuts and restores the links of a node repeatedly until healed. */
-public record FlappingLink(int node, Passage passage, Duration cutFor, Duration connectedFor) implements NodeFault {
+public record FlappingLink(int node, LinkState state, Duration cutFor, Duration connectedFor) implements NodeFault {
     @Override
     public FaultKind kind() {
         return FaultKind.FLAP;
@@ -16,7 +16,7 @@ public record FlappingLink(int node, Passage passage, Duration cutFor, Duration 
         testbed.network()
                 .flap(
                         testbed.linksOf(node),
-                        new LinkCondition(passage, Duration.ZERO, Duration.ZERO),
+                        new LinkCondition(state, Duration.ZERO, Duration.ZERO),
                         cutFor,
                         connectedFor);
     }

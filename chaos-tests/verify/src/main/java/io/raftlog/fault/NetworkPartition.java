@@ -2,7 +2,7 @@ package io.raftlog.fault;
 
 import io.raftlog.tools.proxy.Direction;
 import io.raftlog.tools.proxy.LinkCondition;
-import io.raftlog.tools.proxy.Passage;
+import io.raftlog.tools.proxy.LinkState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -10,9 +10,9 @@ import java.util.Locale;
 /**
  * Cuts the links between a node and the others. Clients still reach all nodes.
  *
- * @param passage what happens to the bytes that are sent while the links are cut
+ * @param state what happens to the bytes that are sent while the links are cut
  */
-public record NetworkPartition(int node, Blocked blocked, Passage passage) implements NodeFault {
+public record NetworkPartition(int node, Blocked blocked, LinkState state) implements NodeFault {
     /** The directions that are cut, as the node sees them. */
     public enum Blocked {
         BOTH,
@@ -21,7 +21,7 @@ public record NetworkPartition(int node, Blocked blocked, Passage passage) imple
     }
 
     public NetworkPartition {
-        if (passage == Passage.OPEN) {
+        if (state == LinkState.OPEN) {
             throw new IllegalArgumentException("a network partition cannot have an open link");
         }
     }
@@ -33,7 +33,7 @@ public record NetworkPartition(int node, Blocked blocked, Passage passage) imple
 
     @Override
     public void inject(Testbed testbed) {
-        testbed.network().set(directions(testbed), new LinkCondition(passage, Duration.ZERO, Duration.ZERO));
+        testbed.network().set(directions(testbed), new LinkCondition(state, Duration.ZERO, Duration.ZERO));
     }
 
     @Override
@@ -55,6 +55,6 @@ public record NetworkPartition(int node, Blocked blocked, Passage passage) imple
             case OUTBOUND -> "cannot send";
             case INBOUND -> "cannot receive";
         };
-        return "node " + node + " " + effect + ", bytes " + passage.name().toLowerCase(Locale.ROOT);
+        return "node " + node + " " + effect + ", bytes " + state.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -249,7 +249,7 @@ public final class Testbed implements AutoCloseable {
     @Override
     public void close() {
         closeAfter(() -> {
-            if (!disks.all().isEmpty() || !cables.places().isEmpty()) {
+            if (!disks.all().isEmpty() || !cables.locations().isEmpty()) {
                 cluster.stop();
             }
         });

@@ -24,7 +24,7 @@ import io.raftlog.fault.SlowDisk;
 import io.raftlog.fault.SlowLink;
 import io.raftlog.fault.Starvation;
 import io.raftlog.fault.WipedNode;
-import io.raftlog.tools.proxy.Passage;
+import io.raftlog.tools.proxy.LinkState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -58,12 +58,12 @@ final class FaultFactory {
                         node, random.nextInt(MIN_CPU_PERCENT, MAX_CPU_PERCENT + 1), millis(random, MAX_CPU_PERIOD_MS));
             case RESTART -> new Restart(node);
             case ROLLING -> new RollingRestart(beginningWith(node, nodes));
-            case CUT -> new NetworkPartition(node, Blocked.BOTH, passage(random));
+            case CUT -> new NetworkPartition(node, Blocked.BOTH, cutState(random));
             case ONE_WAY ->
-                new NetworkPartition(node, random.nextBoolean() ? Blocked.OUTBOUND : Blocked.INBOUND, passage(random));
+                new NetworkPartition(node, random.nextBoolean() ? Blocked.OUTBOUND : Blocked.INBOUND, cutState(random));
             case SLOW -> new SlowLink(node, millis(random, MAX_DELAY_MS), millis(random, MAX_DELAY_MS));
             case FLAP ->
-                new FlappingLink(node, passage(random), millis(random, MAX_FLAP_MS), millis(random, MAX_FLAP_MS));
+                new FlappingLink(node, cutState(random), millis(random, MAX_FLAP_MS), millis(random, MAX_FLAP_MS));
             case UNPLUG -> new PulledCable(node);
             case RESET -> new BrokenConnections(node);
             case HALF_CLOSE -> new HalfClosedConnections(node);
@@ -87,8 +87,8 @@ final class FaultFactory {
         return order;
     }
 
-    private static Passage passage(Random random) {
-        return random.nextBoolean() ? Passage.HELD : Passage.DROPPED;
+    private static LinkState cutState(Random random) {
+        return random.nextBoolean() ? LinkState.HELD : LinkState.DROPPED;
     }
 
     /** Returns a random clock jump, forward or backward. Its size is log-uniform, from one second to a year. */

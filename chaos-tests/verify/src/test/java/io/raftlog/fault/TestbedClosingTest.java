@@ -30,10 +30,10 @@ class TestbedClosingTest {
         assumeTrue(NodeCables.unavailable().isEmpty(), () -> "no cables: " + NodeCables.unavailable());
         NodeCables cables = NodeCables.create(1);
         String namespace =
-                requireNonNull(cables.places().get(1)).networkNamespace().orElseThrow();
+                requireNonNull(cables.locations().get(1)).networkNamespace().orElseThrow();
         LocalCluster cluster = LocalCluster.create(
                 folder.resolve("cluster"),
-                LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(21_600).withPlaces(cables.places()));
+                LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(21_600).withLocations(cables.locations()));
         Testbed testbed = Testbed.withDisks(cluster, 7, folder.resolve("disks"), cables);
         assertThat(SystemTool.run("ip", "netns", "list")).contains(namespace);
         assertThat(mounts()).contains(folder.toString());

@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 
 /**
  * Runs the tasks of each key one at a time, in their order. Only one task of a key is in the executor's queue, so the
- * keys take turns, and a long queue of one key does not delay the others.
+ * keys are served round-robin, and a long queue of one key does not delay the others.
  *
  * <p>Thread-safe.
  */

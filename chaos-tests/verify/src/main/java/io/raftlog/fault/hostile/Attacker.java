@@ -55,13 +55,13 @@ final class Attacker implements Closeable {
         @Nullable
         ByteBuffer response;
 
-        boolean awaitsAnswer;
+        boolean awaitsResponse;
 
-        Connection(NodeAddress port, byte[] bytes, boolean awaitsAnswer) throws IOException {
+        Connection(NodeAddress port, byte[] bytes, boolean awaitsResponse) throws IOException {
             this.port = port;
             this.socket = SocketChannel.open();
             this.unsent = ByteBuffer.wrap(bytes);
-            this.awaitsAnswer = awaitsAnswer;
+            this.awaitsResponse = awaitsResponse;
         }
 
         /** Writes and reads what the socket allows. Returns whether any bytes were sent. */
@@ -71,11 +71,11 @@ final class Attacker implements Closeable {
                         ? socket.write(unsent.slice(unsent.position(), Math.min(unsent.remaining(), CHUNK_BYTES)))
                         : 0;
                 unsent.position(unsent.position() + sent);
-                awaitsAnswer = awaitsAnswer && !readResponse();
+                awaitsResponse = awaitsResponse && !readResponse();
                 return sent > 0;
             } catch (IOException closedByNode) {
                 unsent.position(unsent.limit());
-                awaitsAnswer = false;
+                awaitsResponse = false;
                 return false;
             }
         }
@@ -123,14 +123,14 @@ final class Attacker implements Closeable {
         calls.add(ClientCalls.futureUnaryCall(channel.newCall(method, options), message));
     }
 
-    private void open(NodeAddress port, int count, byte[] bytes, boolean awaitsAnswer) throws IOException {
+    private void open(NodeAddress port, int count, byte[] bytes, boolean awaitsResponse) throws IOException {
         var address = new InetSocketAddress(port.host(), port.port());
         for (int i = 0; i < count && connections.size() < maxConnections; i++) {
-            var connection = new Connection(port, bytes, awaitsAnswer);
+            var connection = new Connection(port, bytes, awaitsResponse);
             connections.add(connection);
             // A reset leaves no socket in TIME_WAIT, where thousands would use up the ephemeral ports.
             connection.socket.setOption(StandardSocketOptions.SO_LINGER, 0);
-            if (!awaitsAnswer) {
+            if (!awaitsResponse) {
                 // Unread responses must pile up in the node, not in this side's socket.
                 connection.socket.setOption(StandardSocketOptions.SO_RCVBUF, UNREAD_BUFFER_BYTES);
             }
@@ -197,7 +197,7 @@ final class Attacker implements Closeable {
 
     private long unanswered() {
         return connections.stream()
-                        .filter(connection -> connection.awaitsAnswer)
+                        .filter(connection -> connection.awaitsResponse)
                         .count()
                 + calls.stream().filter(call -> !call.isDone()).count();
     }

@@ -2,7 +2,7 @@ package io.raftlog.fault.net;
 
 import io.raftlog.fault.system.CleanupSteps;
 import io.raftlog.fault.system.SystemTool;
-import io.raftlog.tools.cluster.NodePlace;
+import io.raftlog.tools.cluster.NodeLocation;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,12 +39,12 @@ public final class NodeCables implements AutoCloseable {
     private final String name;
 
     private final String net;
-    private final Map<Integer, NodePlace> places;
+    private final Map<Integer, NodeLocation> locations;
 
-    private NodeCables(String name, String net, Map<Integer, NodePlace> places) {
+    private NodeCables(String name, String net, Map<Integer, NodeLocation> locations) {
         this.name = name;
         this.net = net;
-        this.places = places;
+        this.locations = locations;
     }
 
     /**
@@ -101,7 +101,7 @@ public final class NodeCables implements AutoCloseable {
         for (int node = 1; node <= nodes; node++) {
             String namespace = cable(node);
             // Record the namespace before creating it, so that it is removed even after an interruption.
-            places.put(node, new NodePlace(net + node, Optional.of(namespace)));
+            locations.put(node, new NodeLocation(net + node, Optional.of(namespace)));
             SystemTool.run("ip", "netns", "add", namespace);
             SystemTool.run(
                     "ip", "link", "add", cable(node), "type", "veth", "peer", "name", "eth0", "netns", namespace);
@@ -119,8 +119,8 @@ public final class NodeCables implements AutoCloseable {
     }
 
     /** The address and namespace of each node, by node id; empty for {@link #NONE}. */
-    public Map<Integer, NodePlace> places() {
-        return Map.copyOf(places);
+    public Map<Integer, NodeLocation> locations() {
+        return Map.copyOf(locations);
     }
 
     /** The address at which the nodes reach this machine; empty for {@link #NONE}. */
@@ -139,7 +139,7 @@ public final class NodeCables implements AutoCloseable {
     }
 
     public void plugAll() {
-        places.keySet().forEach(this::plug);
+        locations.keySet().forEach(this::plug);
     }
 
     /** Removes the cables, the namespaces and the bridge. No process may still run in the namespaces. */
@@ -154,7 +154,7 @@ public final class NodeCables implements AutoCloseable {
                 .map(line -> line.split(" ")[0])
                 .toList();
         List<Runnable> steps = new ArrayList<>();
-        for (int node : places.keySet()) {
+        for (int node : locations.keySet()) {
             // Delete the cable explicitly: removing its namespace would delete it only asynchronously.
             if (links.contains(" " + cable(node) + "@")) {
                 steps.add(() -> SystemTool.run("ip", "link", "del", cable(node)));
@@ -166,7 +166,7 @@ public final class NodeCables implements AutoCloseable {
         if (links.contains(" " + name + ":")) {
             steps.add(() -> SystemTool.run("ip", "link", "del", name));
         }
-        places.clear();
+        locations.clear();
         CleanupSteps.runAll(steps);
     }
 }

@@ -73,7 +73,7 @@ record TestbedFactory(
                             .withNodes(nodes)
                             .withFirstPort(firstPort)
                             .withConfig(nodeConfig())
-                            .withPlaces(cables.places()));
+                            .withLocations(cables.locations()));
             created.push(cluster::destroy);
             Testbed testbed = needs(Requirement.DISKS)
                     ? Testbed.withDisks(cluster, seed, directory.resolve("disks"), cables)

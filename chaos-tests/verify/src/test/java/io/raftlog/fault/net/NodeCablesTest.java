@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.fault.system.SystemTool;
 import io.raftlog.tier.Slow;
-import io.raftlog.tools.cluster.NodePlace;
+import io.raftlog.tools.cluster.NodeLocation;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -79,19 +79,19 @@ class NodeCablesTest {
 
     @Test
     void closeRemovesAllLinksAndNamespaces() {
-        String ours = place(1).networkNamespace().orElseThrow();
+        String ours = location(1).networkNamespace().orElseThrow();
 
         cables.close();
 
         assertThat(SystemTool.run("ip", "netns", "list")).doesNotContain(ours);
         assertThat(SystemTool.run("ip", "link", "show")).doesNotContain(ours.substring(0, ours.indexOf('-')));
-        assertThat(cables.places()).isEmpty();
+        assertThat(cables.locations()).isEmpty();
     }
 
     private Process listening(int node) throws IOException {
         Process echo = new ProcessBuilder(
                         "nsenter",
-                        "--net=/run/netns/" + place(node).networkNamespace().orElseThrow(),
+                        "--net=/run/netns/" + location(node).networkNamespace().orElseThrow(),
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
                         System.getProperty("java.class.path"),
@@ -105,7 +105,7 @@ class NodeCablesTest {
     private Socket connected(int node, int timeoutMs) throws IOException {
         var socket = new Socket();
         try {
-            socket.connect(new InetSocketAddress(place(node).host(), PORT), timeoutMs);
+            socket.connect(new InetSocketAddress(location(node).host(), PORT), timeoutMs);
             return socket;
         } catch (IOException e) {
             socket.close();
@@ -113,8 +113,8 @@ class NodeCablesTest {
         }
     }
 
-    private NodePlace place(int node) {
-        return Objects.requireNonNull(cables.places().get(node));
+    private NodeLocation location(int node) {
+        return Objects.requireNonNull(cables.locations().get(node));
     }
 
     /** An echo server for one connection. */

@@ -62,7 +62,7 @@ class MachineOffTest {
         cables = NodeCables.create(3);
         cluster = LocalCluster.create(
                 folder.resolve("cluster"),
-                LocalCluster.Layout.DEFAULT.withFirstPort(FIRST_PORT).withPlaces(cables.places()));
+                LocalCluster.Layout.DEFAULT.withFirstPort(FIRST_PORT).withLocations(cables.locations()));
         cluster.start();
     }
 

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * The replicas that a node still has to open and to delete, and the choice of the next step.
  *
  * <p>A deletion precedes each opening, so the number of replicas on the node does not grow while obsolete ones remain.
- * Openings take turns among three orders, and one turn of each is a <i>round</i>. The orders depend only on the
+ * Openings rotate among three orders, and one opening of each is a <i>round</i>. The orders depend only on the
  * metadata, so all nodes open the same partitions at about the same time, as their elections require.
  *
  * <p>Immutable.

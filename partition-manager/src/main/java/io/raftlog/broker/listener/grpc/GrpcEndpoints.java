@@ -118,7 +118,7 @@ final class GrpcEndpoints {
                 : executorOf(caller(call));
     }
 
-    /** Returns the executor on which a caller takes turns with other addresses. */
+    /** Returns the executor of a caller's address. Addresses are served round-robin. */
     Executor executorOf(Caller caller) {
         return task -> turns.supply(caller.address(), () -> {
             task.run();

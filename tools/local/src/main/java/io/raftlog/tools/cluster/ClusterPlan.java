@@ -32,9 +32,9 @@ final class ClusterPlan {
         List<Integer> httpPorts = httpPorts(layout.firstPort(), layout.nodes());
         List<ClusterState.Member> nodes = new ArrayList<>();
         for (int i = 0; i < layout.nodes(); i++) {
-            NodePlace place = layout.places().getOrDefault(i + 1, NodePlace.LOOPBACK);
+            NodeLocation location = layout.locations().getOrDefault(i + 1, NodeLocation.LOOPBACK);
             nodes.add(new ClusterState.Member(
-                    i + 1, ports.get(i), raftPorts.get(i), kafkaPorts.get(i), httpPorts.get(i), false, place));
+                    i + 1, ports.get(i), raftPorts.get(i), kafkaPorts.get(i), httpPorts.get(i), false, location));
         }
         String clusterId = "local-" + UUID.randomUUID().toString().substring(0, 8);
         return new ClusterState(ClusterState.FORMAT, clusterId, layout.config(), nodes);
@@ -90,7 +90,7 @@ final class ClusterPlan {
                 kafkaPort,
                 httpPort,
                 true,
-                NodePlace.LOOPBACK);
+                NodeLocation.LOOPBACK);
     }
 
     private static int max(ClusterState cluster, ToIntFunction<ClusterState.Member> number) {

@@ -30,7 +30,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
      * @param knownRaftPort the advertised Raft port, which stays the same when the node is moved to other ports
      * @param joined whether the node was added after the cluster was created
      * @param config configuration keys of this node only; they override the cluster's
-     * @param place the host address and network namespace of the node
+     * @param location the host address and network namespace of the node
      * @param program the distribution that the node runs; empty for the build that starts it
      */
     record Member(
@@ -43,7 +43,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
             Optional<ProcessIdentity> process,
             boolean joined,
             Map<String, String> config,
-            NodePlace place,
+            NodeLocation location,
             Optional<String> program) {
         Member {
             // The state file may have been edited by hand, so validate the ports and pids before commands bind or
@@ -63,7 +63,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
             requirePort(id, kafkaPort);
             requirePort(id, httpPort);
             config = Map.copyOf(requireNonNull(config, "no config"));
-            requireNonNull(place, "no place");
+            requireNonNull(location, "no location");
         }
 
         private static void requirePort(int id, int port) {
@@ -72,7 +72,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
             }
         }
 
-        Member(int id, int port, int raftPort, int kafkaPort, int httpPort, boolean joined, NodePlace place) {
+        Member(int id, int port, int raftPort, int kafkaPort, int httpPort, boolean joined, NodeLocation location) {
             this(
                     id,
                     port,
@@ -83,28 +83,28 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
                     Optional.empty(),
                     joined,
                     Map.of(),
-                    place,
+                    location,
                     Optional.empty());
         }
 
         NodeAddress address() {
-            return new NodeAddress(place.host(), port);
+            return new NodeAddress(location.host(), port);
         }
 
         NodeAddress raftAddress() {
-            return new NodeAddress(place.host(), raftPort);
+            return new NodeAddress(location.host(), raftPort);
         }
 
         NodeAddress knownRaftAddress() {
-            return new NodeAddress(place.host(), knownRaftPort);
+            return new NodeAddress(location.host(), knownRaftPort);
         }
 
         NodeAddress kafkaAddress() {
-            return new NodeAddress(place.host(), kafkaPort);
+            return new NodeAddress(location.host(), kafkaPort);
         }
 
         NodeAddress httpAddress() {
-            return new NodeAddress(place.host(), httpPort);
+            return new NodeAddress(location.host(), httpPort);
         }
 
         /** All ports on which the node listens. */
@@ -123,23 +123,23 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
                     process,
                     joined,
                     config,
-                    place,
+                    location,
                     program);
         }
 
         Member withProcess(Optional<ProcessIdentity> started) {
             return new Member(
-                    id, port, raftPort, knownRaftPort, kafkaPort, httpPort, started, joined, config, place, program);
+                    id, port, raftPort, knownRaftPort, kafkaPort, httpPort, started, joined, config, location, program);
         }
 
         Member withProgram(Optional<String> other) {
             return new Member(
-                    id, port, raftPort, knownRaftPort, kafkaPort, httpPort, process, joined, config, place, other);
+                    id, port, raftPort, knownRaftPort, kafkaPort, httpPort, process, joined, config, location, other);
         }
 
         Member withConfig(Map<String, String> keys) {
             return new Member(
-                    id, port, raftPort, knownRaftPort, kafkaPort, httpPort, process, joined, keys, place, program);
+                    id, port, raftPort, knownRaftPort, kafkaPort, httpPort, process, joined, keys, location, program);
         }
     }
 

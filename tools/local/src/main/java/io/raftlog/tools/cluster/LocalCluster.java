@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * A cluster of node processes on this machine, on the loopback interface unless a node has a {@link NodePlace}. The
+ * A cluster of node processes on this machine, on the loopback interface unless a node has a {@link NodeLocation}. The
  * nodes outlive the process that started them, and any process can open the cluster by its directory.
  *
  * <p>Ports are chosen once and stored. Processes are stored with their start time, so that a reused pid is never
@@ -43,9 +43,9 @@ public final class LocalCluster implements AutoCloseable {
      *
      * @param firstPort where the search for free ports begins
      * @param config configuration keys of all nodes
-     * @param places the places of the nodes that do not run on the loopback interface, by node id
+     * @param locations the locations of the nodes that do not run on the loopback interface, by node id
      */
-    public record Layout(int nodes, int firstPort, Map<String, String> config, Map<Integer, NodePlace> places) {
+    public record Layout(int nodes, int firstPort, Map<String, String> config, Map<Integer, NodeLocation> locations) {
         public static final Layout DEFAULT = new Layout(3, 9401, Map.of(), Map.of());
 
         public Layout {
@@ -53,22 +53,22 @@ public final class LocalCluster implements AutoCloseable {
                 throw new IllegalArgumentException(nodes + " nodes: a local cluster has 1 to " + ClusterPlan.MAX_NODES);
             }
             config = Map.copyOf(config);
-            places = Map.copyOf(places);
+            locations = Map.copyOf(locations);
         }
 
         public Layout withNodes(int count) {
-            return new Layout(count, firstPort, config, places);
+            return new Layout(count, firstPort, config, locations);
         }
 
         public Layout withFirstPort(int port) {
-            return new Layout(nodes, port, config, places);
+            return new Layout(nodes, port, config, locations);
         }
 
         public Layout withConfig(Map<String, String> keys) {
-            return new Layout(nodes, firstPort, keys, places);
+            return new Layout(nodes, firstPort, keys, locations);
         }
 
-        public Layout withPlaces(Map<Integer, NodePlace> others) {
+        public Layout withLocations(Map<Integer, NodeLocation> others) {
             return new Layout(nodes, firstPort, config, others);
         }
     }
@@ -419,7 +419,7 @@ public final class LocalCluster implements AutoCloseable {
     private static List<Integer> portsInUse(List<ClusterState.Member> nodes) {
         return nodes.stream()
                 // No other process can take the ports of a node that has its own network namespace.
-                .filter(node -> node.place().networkNamespace().isEmpty())
+                .filter(node -> node.location().networkNamespace().isEmpty())
                 .flatMap(node -> node.ports().boxed())
                 .filter(port -> !FreePorts.isFree(port))
                 .toList();

@@ -85,7 +85,7 @@ final class NodeProcess {
         command.add(onPath("setsid") ? "setsid" : "nohup");
         // A JVM cannot set its umask, and Ratis and Logback create their files with the default mode.
         command.addAll(List.of("sh", "-c", "umask 077; exec \"$@\"", "sh"));
-        command.addAll(node.place().launcher());
+        command.addAll(node.location().launcher());
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         if (Runtime.version().feature() < REGION_PINNING_SINCE) {
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:GCLockerRetryAllocationCount=100"));

@@ -68,7 +68,7 @@ final class Flow {
 
     /** Discards the queued bytes if the lane is dropping traffic. Called only after the target is connected. */
     void applyCondition() {
-        if (lane.condition().passage() == Passage.DROPPED && !chunks.isEmpty()) {
+        if (lane.condition().state() == LinkState.DROPPED && !chunks.isEmpty()) {
             chunks.clear();
             bytes = 0;
             lostBytes = true;
@@ -79,7 +79,7 @@ final class Flow {
      * Returns whether the connection must be reset, because bytes were dropped and the lane has stopped dropping them.
      */
     boolean mustReset() {
-        return lostBytes && lane.condition().passage() != Passage.DROPPED;
+        return lostBytes && lane.condition().state() != LinkState.DROPPED;
     }
 
     /**

@@ -26,7 +26,7 @@ final class Lane {
     }
 
     boolean isOpen() {
-        return condition.passage() == Passage.OPEN;
+        return condition.state() == LinkState.OPEN;
     }
 
     /** Returns the delivery time for bytes that are received at {@code nowNanos}. */

@@ -10,10 +10,10 @@ import java.time.Duration;
  * @param delay the delay of every byte
  * @param jitter the maximum random additional delay; the order of bytes does not change
  */
-public record LinkCondition(Passage passage, Duration delay, Duration jitter) {
-    public static final LinkCondition NORMAL = new LinkCondition(Passage.OPEN, Duration.ZERO, Duration.ZERO);
-    public static final LinkCondition HELD = new LinkCondition(Passage.HELD, Duration.ZERO, Duration.ZERO);
-    public static final LinkCondition DROPPED = new LinkCondition(Passage.DROPPED, Duration.ZERO, Duration.ZERO);
+public record LinkCondition(LinkState state, Duration delay, Duration jitter) {
+    public static final LinkCondition NORMAL = new LinkCondition(LinkState.OPEN, Duration.ZERO, Duration.ZERO);
+    public static final LinkCondition HELD = new LinkCondition(LinkState.HELD, Duration.ZERO, Duration.ZERO);
+    public static final LinkCondition DROPPED = new LinkCondition(LinkState.DROPPED, Duration.ZERO, Duration.ZERO);
 
     public LinkCondition {
         if (delay.isNegative() || jitter.isNegative()) {
@@ -22,6 +22,6 @@ public record LinkCondition(Passage passage, Duration delay, Duration jitter) {
     }
 
     public static LinkCondition slow(Duration delay, Duration jitter) {
-        return new LinkCondition(Passage.OPEN, delay, jitter);
+        return new LinkCondition(LinkState.OPEN, delay, jitter);
     }
 }

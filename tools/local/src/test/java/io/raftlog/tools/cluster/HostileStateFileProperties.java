@@ -28,7 +28,7 @@ class HostileStateFileProperties {
     private static final String VALID = """
             {"format": 1, "clusterId": "c", "config": {"a": "b"}, "nodes": [
               {"id": 1, "port": 9401, "raftPort": 9501, "knownRaftPort": 9501, "kafkaPort": 9092, "httpPort": 9480,
-               "joined": false, "config": {}, "place": {"host": "127.0.0.1"},
+               "joined": false, "config": {}, "location": {"host": "127.0.0.1"},
                "process": {"pid": 4711, "startMark": "boot:17"}}]}
             """;
 

@@ -4,7 +4,7 @@ package io.raftlog.tools.proxy;
  * Whether a lane delivers, holds or drops bytes. Cutting a lane does not close connections; the receiver just gets no
  * data.
  */
-public enum Passage {
+public enum LinkState {
     OPEN,
     /** Bytes are held and delivered late, as when TCP retransmits after a short outage. */
     HELD,

@@ -12,16 +12,16 @@ import java.util.Optional;
  * @param networkNamespace the namespace of the node's process, as {@code ip netns} names it; empty for the machine's
  *     own network
  */
-public record NodePlace(String host, Optional<String> networkNamespace) {
+public record NodeLocation(String host, Optional<String> networkNamespace) {
     /** The machine's own network, on the loopback interface. */
-    public static final NodePlace LOOPBACK = new NodePlace(LocalCluster.HOST, Optional.empty());
+    public static final NodeLocation LOOPBACK = new NodeLocation(LocalCluster.HOST, Optional.empty());
 
-    public NodePlace {
+    public NodeLocation {
         // The state file may have been edited, and the namespace becomes part of a command line.
         if (host == null
                 || host.isBlank()
-                || !networkNamespace.map(NodePlace::isName).orElse(true)) {
-            throw new IllegalArgumentException("invalid place for a node: " + host + ", " + networkNamespace);
+                || !networkNamespace.map(NodeLocation::isName).orElse(true)) {
+            throw new IllegalArgumentException("invalid location for a node: " + host + ", " + networkNamespace);
         }
     }
 
