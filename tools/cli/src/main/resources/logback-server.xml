@@ -13,6 +13,7 @@
     </triggeringPolicy>
     <encoder class="io.raftlog.broker.runtime.NodeLogEncoder">
       <format>${raftlog.log.format:-text}</format>
+      <configuredLevel>${raftlog.log.level:-INFO}</configuredLevel>
     </encoder>
   </appender>
   <!-- Notices for operators also go to standard error, whatever the root level is. -->

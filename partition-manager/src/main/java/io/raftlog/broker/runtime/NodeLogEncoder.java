@@ -23,11 +23,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In text, only the first line of an event begins with a timestamp, and control characters are escaped. Each logger
  * that callers can trigger has a rate limit for each level, so that a flood does not roll other events out of the files.
+ * Callers can also lower the level of any logger, so the events below INFO share one limit, unless the node was started
+ * with their level.
  *
  * <p>Logback configures an instance before it uses it; it is thread-safe from then on.
  */
 public final class NodeLogEncoder extends EncoderBase<ILoggingEvent> {
     static final int BURST_BYTES = 2 << 20;
+    static final int VERBOSE_BURST_BYTES = 16 << 20;
     private static final int BYTES_PER_MS = 1;
 
     /** A logger that has reached its limit is silent until it may write this much again, about a minute later. */
@@ -41,20 +44,26 @@ public final class NodeLogEncoder extends EncoderBase<ILoggingEvent> {
             "io.raftlog.broker.group.",
             "io.raftlog.broker.listener.",
             "io.raftlog.raft.transport.",
+            "org.apache.ratis.client.",
             "org.apache.ratis.server.RaftServer");
 
     private static final String INDENT = "    ";
 
-    /** The token bucket of one logger and level. */
+    /** The token bucket of one source of events. */
     private static final class Bucket {
-        long bytes = BURST_BYTES;
+        long bytes;
         long refilledMs;
         long dropped;
+
+        Bucket(long bytes) {
+            this.bytes = bytes;
+        }
     }
 
     private final Map<String, Bucket> buckets = new HashMap<>();
     private final PatternLayout prefix = new PatternLayout();
     private @Nullable JsonEncoder json;
+    private Level configuredLevel = Level.INFO;
 
     public NodeLogEncoder() {
         setPrefix("%d{\"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'\",UTC} %-5level [%thread] %logger{30}:");
@@ -68,6 +77,11 @@ public final class NodeLogEncoder extends EncoderBase<ILoggingEvent> {
     /** @param format {@code text} or {@code json} */
     public void setFormat(String format) {
         json = format.equals("json") ? new JsonEncoder() : null;
+    }
+
+    /** Sets the level with which the operator has started the node. */
+    public void setConfiguredLevel(String level) {
+        configuredLevel = Level.toLevel(level);
     }
 
     @Override
@@ -89,26 +103,33 @@ public final class NodeLogEncoder extends EncoderBase<ILoggingEvent> {
 
     @Override
     public byte[] encode(ILoggingEvent event) {
-        boolean limited = event.getLevel().isGreaterOrEqual(Level.INFO)
-                && LIMITED_LOGGERS.stream().anyMatch(event.getLoggerName()::startsWith);
-        return GroupNames.LOG
-                .replaceIn(limited ? withinLimit(event) : format(event))
-                .getBytes(StandardCharsets.UTF_8);
+        return GroupNames.LOG.replaceIn(limited(event)).getBytes(StandardCharsets.UTF_8);
     }
 
-    private synchronized String withinLimit(ILoggingEvent event) {
-        String source = event.getLevel() + " events of " + event.getLoggerName();
-        Bucket bucket = buckets.computeIfAbsent(source, none -> new Bucket());
+    private String limited(ILoggingEvent event) {
+        Level level = event.getLevel();
+        if (!level.isGreaterOrEqual(Level.INFO)) {
+            return level.isGreaterOrEqual(configuredLevel)
+                    ? format(event)
+                    : withinLimit(event, "DEBUG and TRACE events", VERBOSE_BURST_BYTES);
+        }
+        return LIMITED_LOGGERS.stream().anyMatch(event.getLoggerName()::startsWith)
+                ? withinLimit(event, level + " events of " + event.getLoggerName(), BURST_BYTES)
+                : format(event);
+    }
+
+    private synchronized String withinLimit(ILoggingEvent event, String source, int burstBytes) {
+        Bucket bucket = buckets.computeIfAbsent(source, none -> new Bucket(burstBytes));
         long elapsedMs = Math.max(0, event.getTimeStamp() - bucket.refilledMs);
         bucket.refilledMs = event.getTimeStamp();
-        bucket.bytes = Math.min(BURST_BYTES, bucket.bytes + elapsedMs * BYTES_PER_MS);
+        bucket.bytes = Math.min(burstBytes, bucket.bytes + elapsedMs * BYTES_PER_MS);
         if (bucket.bytes < (bucket.dropped > 0 ? RESUME_BYTES : 1)) {
             return bucket.dropped++ > 0 ? "" : note(event, "dropping " + source + ": their rate limit is reached");
         }
         String text =
                 (bucket.dropped > 0 ? note(event, "dropped " + bucket.dropped + " " + source) : "") + format(event);
         bucket.dropped = 0;
-        bucket.bytes = Math.max(-BURST_BYTES, bucket.bytes - text.length());
+        bucket.bytes = Math.max(-burstBytes, bucket.bytes - text.length());
         return text;
     }
 

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -81,6 +82,17 @@ class NodeLogEncoderTest {
         encode(logger, Level.WARN, "x".repeat(NodeLogEncoder.BURST_BYTES), null, 0);
 
         assertThat(encode(logger, Level.WARN, "again", null, 0)).contains("dropping WARN");
+    }
+
+    @Test
+    void verboseEventsOfAllLoggersShareALimitUnlessTheirLevelIsConfigured() {
+        encoder.setConfiguredLevel("DEBUG");
+        start("text");
+        encode("one", Level.TRACE, "x".repeat(NodeLogEncoder.VERBOSE_BURST_BYTES), null, 0);
+
+        assertThat(encode("other", Level.TRACE, "again", null, 0)).contains("dropping DEBUG and TRACE");
+        assertThat(encode("other", Level.DEBUG, "configured", null, 0)).contains("configured");
+        assertThat(encode("other", Level.INFO, "ordinary", null, 0)).contains("ordinary");
     }
 
     private void start(String format) {
