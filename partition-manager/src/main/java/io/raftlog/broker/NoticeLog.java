@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.api.LogLevels;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
@@ -19,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * <p>Confined to one thread.
  */
 final class NoticeLog {
-    private static final Logger LOG = LoggerFactory.getLogger(NoticeLog.class);
+    private static final Logger LOG = LoggerFactory.getLogger(LogLevels.NOTICE_LOGGER);
 
     /** A change is logged only if two consecutive polls see it, so that a brief one causes no lines. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);

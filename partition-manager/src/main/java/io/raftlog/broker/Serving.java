@@ -4,6 +4,8 @@ import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.BatchValidation;
 import io.raftlog.broker.api.CompactionHandler;
+import io.raftlog.broker.api.ConfigCapacity;
+import io.raftlog.broker.api.ConfigHandler;
 import io.raftlog.broker.api.FetchHandler;
 import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.api.Handlers;
@@ -16,13 +18,14 @@ import io.raftlog.broker.api.MetadataHandler;
 import io.raftlog.broker.api.NodeStatusHandler;
 import io.raftlog.broker.api.PendingAppends;
 import io.raftlog.broker.api.ProduceHandler;
+import io.raftlog.broker.api.ProduceRound;
 import io.raftlog.broker.api.RecoveryHandler;
 import io.raftlog.broker.api.ReplicaHandler;
 import io.raftlog.broker.api.Routing;
 import io.raftlog.broker.api.ServingGate;
+import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.api.TopicHandler;
 import io.raftlog.broker.api.TransactionHandler;
-import io.raftlog.broker.api.TransactionalProduce;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.PartitionLeaders;
@@ -131,11 +134,22 @@ record Serving(
                 commands,
                 transactionGate);
         Handlers handlers = handlers(node, storage, consensus, logs, recovery, shared);
+        var leaderHandler = new LeaderHandler(
+                config.nodeId(),
+                shared.metadata(),
+                shared.leaders(),
+                consensus.liveness(),
+                node.threads().timer(),
+                node.threads().requests());
+        boolean createsTopics = config.kafka()
+                .map(NodeConfig.KafkaListenerConfig::createsTopics)
+                .orElse(false);
+        var creation = new TopicCreation(shared.api(), handlers, leaderHandler, createsTopics);
         Map<String, NodeAddress> kafkaAddresses = new LinkedHashMap<>();
         List<KafkaListener> kafka = new ArrayList<>();
         for (NodeConfig.Listener each :
                 config.kafka().map(NodeConfig.KafkaListenerConfig::listeners).orElse(List.of())) {
-            KafkaListener listener = startKafka(each, node, consensus, handlers, shared);
+            KafkaListener listener = startKafka(each, node, handlers, leaderHandler, creation, shared);
             kafka.add(listener);
             kafkaAddresses.put(each.name(), each.advertised().orElse(listener.address()));
         }
@@ -274,13 +288,17 @@ record Serving(
                 threads.timer(),
                 threads.requests());
         node.resources().add(leaderQueries.serve(shared.gate()));
+        var configCapacity = new ConfigCapacity();
+        var topics = new TopicHandler(config.topicDefaults(), metadata, describer, configCapacity, clock);
         return new Handlers(
                 produce,
                 fetch,
                 listOffsets,
                 new ReplicaHandler(routing, config.dataDirectory()),
                 describer,
-                new TopicHandler(config.topicDefaults(), metadata, describer, clock),
+                topics,
+                new ConfigHandler(
+                        shared.api(), metadata, topics, config.timing().groups(), configCapacity),
                 new CompactionHandler(metadata, logs::maintainer, logs::compactSoon, clock),
                 new MembershipHandler(metadata, consensus.levels()),
                 new RecoveryHandler(config.clusterId(), recovery.coordinator()::recover),
@@ -298,7 +316,12 @@ record Serving(
     }
 
     private static KafkaListener startKafka(
-            NodeConfig.Listener settings, NodeContext node, Consensus consensus, Handlers handlers, Shared shared)
+            NodeConfig.Listener settings,
+            NodeContext node,
+            Handlers handlers,
+            LeaderHandler leaders,
+            TopicCreation creation,
+            Shared shared)
             throws NodeStartException {
         NodeThreads threads = node.threads();
         CompletableFuture<NodeAddress> address = new CompletableFuture<>();
@@ -308,14 +331,9 @@ record Serving(
                 address::join,
                 shared.api(),
                 handlers,
-                new LeaderHandler(
-                        node.config().nodeId(),
-                        shared.metadata(),
-                        shared.leaders(),
-                        consensus.liveness(),
-                        threads.timer(),
-                        threads.requests()),
-                new TransactionalProduce(shared.transactionGate(), shared.metadata()),
+                leaders,
+                creation,
+                new ProduceRound.Factory(handlers.produce(), shared.transactionGate(), shared.metadata()),
                 new KafkaGroups(shared.coordinator(), node.images()),
                 threads.bulk());
         KafkaListener listener =

@@ -22,7 +22,7 @@ final class KafkaPortMutants {
             new Mutant(
                     "M30",
                     "a busy partition refuses a batch and accepts later ones, so a producer without idempotence is reordered",
-                    List.of(in(BROKER + "listener.kafka.ProduceRequests", "append")
+                    List.of(in(BROKER + "api.ProduceRound", "appendTo")
                             .calls(BROKER + "api.ProduceHandler", "append")
                             .becomes(BROKER + "api.ProduceBugs#refusedIfBusy")),
                     verify("overtaken-send")));

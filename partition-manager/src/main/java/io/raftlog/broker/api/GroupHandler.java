@@ -9,9 +9,6 @@ import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.transaction.TransactionCoordinator;
 import io.raftlog.common.Futures;
-import io.raftlog.metadata.Commands;
-import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -33,21 +30,15 @@ import io.raftlog.protocol.v1.GetGroupLagResponse;
 import io.raftlog.protocol.v1.GroupHeartbeatRequest;
 import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import io.raftlog.protocol.v1.GroupLag;
-import io.raftlog.protocol.v1.ListGroupConfigsResponse;
 import io.raftlog.protocol.v1.ListGroupsResponse;
 import io.raftlog.protocol.v1.ListedGroup;
 import io.raftlog.protocol.v1.ResetOffsetsRequest;
 import io.raftlog.protocol.v1.ResetOffsetsResponse;
-import io.raftlog.protocol.v1.SetGroupConfigsRequest;
-import io.raftlog.protocol.v1.SetGroupConfigsResponse;
 import io.raftlog.protocol.v1.UndoResetRequest;
 import io.raftlog.protocol.v1.UndoResetResponse;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -75,7 +66,6 @@ public final class GroupHandler {
     private final int nodeId;
     private final GroupCoordinator coordinator;
     private final MetadataAccess metadata;
-    private final ConfigCapacity capacity = new ConfigCapacity();
     private final GroupSettings settings;
     private final GroupOffsetHandler offsets;
     private final GroupLagHandler lags;
@@ -242,53 +232,6 @@ public final class GroupHandler {
     public CompletableFuture<DeleteGroupResponse> delete(DeleteGroupRequest request) {
         return atCoordinator(request.getGroupId(), () -> coordinator.delete(request.getGroupId()))
                 .thenApply(deleted -> DeleteGroupResponse.getDefaultInstance());
-    }
-
-    /**
-     * Lists the settings of all groups, including every change acknowledged before this call. Any node serves this
-     * request, because the settings are in the metadata.
-     */
-    public CompletableFuture<ListGroupConfigsResponse> listConfigs() {
-        return metadata.freshImage().thenApply(image -> {
-            var response = ListGroupConfigsResponse.newBuilder();
-            image.groupConfigs()
-                    .byGroup()
-                    .forEach((id, configs) ->
-                            response.addGroupsBuilder().setGroupId(id).putAllConfigs(configs));
-            return response.build();
-        });
-    }
-
-    /** Sets the given settings of a group and keeps its other settings. Any node serves this request. */
-    public CompletableFuture<SetGroupConfigsResponse> setConfigs(SetGroupConfigsRequest request) {
-        String groupId = request.getGroup().getGroupId();
-        RequestException.throwIfPresent(Names.checkId("group id", groupId));
-        return metadata.freshImage()
-                .thenCompose(
-                        image -> alterConfigs(image, groupId, request.getGroup().getConfigsMap(), Set.of(), false))
-                .thenApply(done -> SetGroupConfigsResponse.getDefaultInstance());
-    }
-
-    /**
-     * Validates the settings that a change results in, and applies the change. A concurrent change to other keys is not
-     * overwritten.
-     *
-     * @param image the metadata against which the change is validated
-     */
-    public CompletableFuture<?> alterConfigs(
-            MetadataImage image, String groupId, Map<String, String> set, Set<String> unset, boolean validateOnly) {
-        Map<String, String> after = new HashMap<>(image.groupConfigs().of(groupId));
-        after.keySet().removeAll(unset);
-        after.putAll(set);
-        RequestException.throwIfPresent(settings.check(after));
-        Command change = Commands.alterGroupConfigs(
-                groupId, set, unset, settings.limits().groups());
-        return capacity.admit(
-                metadata.image(),
-                groupId,
-                image.groupConfigs().of(groupId),
-                after,
-                () -> validateOnly ? CompletableFuture.completedFuture(image) : metadata.change(change));
     }
 
     private <T> CompletableFuture<T> atCoordinator(String groupId, Supplier<CompletableFuture<T>> operation) {

@@ -8,6 +8,7 @@ public record Handlers(
         ReplicaHandler replicas,
         MetadataHandler metadata,
         TopicHandler topics,
+        ConfigHandler configs,
         CompactionHandler compaction,
         MembershipHandler membership,
         RecoveryHandler recovery,

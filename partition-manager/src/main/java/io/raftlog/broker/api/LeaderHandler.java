@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -84,8 +85,11 @@ public final class LeaderHandler {
         return leaders.find(id);
     }
 
-    public boolean isSuspected(int node) {
-        return liveness.suspects(node);
+    /** The replicas on nodes that are not suspected. Raft has no ISR, so these are reported in its place. */
+    public List<Integer> inSyncReplicas(RegisteredTopic topic, int partition) {
+        return topic.partitions().get(partition).replicas().stream()
+                .filter(node -> !liveness.suspects(node))
+                .toList();
     }
 
     /** See {@link Liveness#kafkaAddress}. */
@@ -137,7 +141,7 @@ public final class LeaderHandler {
                     Outcome.UNCLEAN_REFUSED,
                     "a replica that lacks acknowledged records never leads: start a majority of its replicas");
         }
-        return isSuspected(preferred)
+        return liveness.suspects(preferred)
                 ? new Election(Outcome.PREFERRED_UNAVAILABLE, "node " + preferred + " is unreachable: start it")
                 : new Election(Outcome.ELECTED, null);
     }

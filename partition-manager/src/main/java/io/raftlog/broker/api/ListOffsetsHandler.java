@@ -28,8 +28,15 @@ import java.util.function.Supplier;
 public final class ListOffsetsHandler {
     private static final TimedOffset NO_SUCH_RECORD = new TimedOffset(-1, -1);
 
-    /** The longest wait of a search for its turn. It bounds the queue, whose callers may have disconnected. */
+    /** The longest time that a search is queued. It bounds the queue, whose callers may have disconnected. */
     static final Duration MAX_QUEUE_TIME = Duration.ofSeconds(10);
+
+    /**
+     * Where a client's log departs from the leader's, and the bounds of the leader's log.
+     *
+     * @param end the latest epoch that both logs may share, and its end in the leader's log
+     */
+    public record Divergence(EpochEnd end, long logStartOffset, long lastStableOffset, long highWatermark) {}
 
     private final Routing routing;
     private final Duration timeout;
@@ -85,6 +92,45 @@ public final class ListOffsetsHandler {
                 }));
     }
 
+    /**
+     * Compares a client's log with the leader's (KIP-595). Fails with OFFSET_OUT_OF_RANGE if the leader does not know
+     * the epoch, or has deleted the offset.
+     *
+     * @param lastEpoch the leader epoch of the client's last record
+     * @param nextOffset the offset after that record
+     * @return empty if the leader's log has the client's last record
+     */
+    public CompletableFuture<Optional<Divergence>> divergence(PartitionId id, int lastEpoch, long nextOffset) {
+        return endOf(id, lastEpoch).thenApply(found -> {
+            LocalPartition partition = routing.find(id).orElseThrow(() -> routing.notLeader(id));
+            PartitionReplica.Status status = partition.status().orElseThrow(() -> routing.notLeader(id));
+            if (found.isEmpty() || nextOffset < status.logStartOffset()) {
+                throw new RequestException(
+                        ErrorCode.OFFSET_OUT_OF_RANGE,
+                        routing.name(id) + " has no offset " + nextOffset + " after epoch " + lastEpoch,
+                        "");
+            }
+            return found.filter(end -> end.epoch() < lastEpoch || end.endOffset() < nextOffset)
+                    .map(end -> new Divergence(
+                            end,
+                            status.logStartOffset(),
+                            Math.min(status.highWatermark(), partition.lastStableOffset()),
+                            status.highWatermark()));
+        });
+    }
+
+    /**
+     * Returns the leader epoch of an offset that {@link #handle} has found: the current epoch for an end of the log,
+     * and otherwise the epoch of the record. Empty if this node no longer leads.
+     */
+    public Optional<Integer> epochOf(PartitionId id, OffsetPosition position, long offset) {
+        boolean isEnd = position instanceof OffsetPosition.Latest || position instanceof OffsetPosition.LastStable;
+        return routing.find(id)
+                .flatMap(partition -> Optional.of(partition.leadingEpoch())
+                        .filter(epoch -> epoch != 0)
+                        .map(epoch -> isEnd ? epoch : partition.epochAt(offset, epoch)));
+    }
+
     private <T> CompletableFuture<T> asLeader(
             PartitionId id, BiFunction<LocalPartition, PartitionReplica.Status, CompletableFuture<T>> query) {
         return routing.withReplica(
@@ -108,8 +154,8 @@ public final class ListOffsetsHandler {
     }
 
     /**
-     * Runs a task that decompresses stored batches. Partitions take turns, so that the searches of one partition do not
-     * delay those of others.
+     * Runs a task that decompresses stored batches. Partitions are served round-robin, so that the searches of one
+     * partition do not delay those of others.
      */
     <T> CompletableFuture<T> scan(PartitionId id, Supplier<T> task) {
         long queuedNanos = nanoTime.getAsLong();

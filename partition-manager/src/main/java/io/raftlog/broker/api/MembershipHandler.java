@@ -61,8 +61,18 @@ public final class MembershipHandler {
     }
 
     public CompletableFuture<CancelMoveResponse> cancel(CancelMoveRequest request) {
-        return change(image -> Commands.cancelMove(partition(request.getTopic(), request.getPartition(), image)), false)
-                .thenApply(moves -> CancelMoveResponse.getDefaultInstance());
+        return cancel(request.getTopic(), request.getPartition(), new RequestMetadata(metadata))
+                .thenApply(cancelled -> CancelMoveResponse.getDefaultInstance());
+    }
+
+    /** Cancels the reassignment of a partition. Returns false if none was in progress. */
+    public CompletableFuture<Boolean> cancel(String topic, int partition, RequestMetadata request) {
+        return request.freshImage().thenCompose(image -> {
+            PartitionId id = partition(topic, partition, image);
+            return image.membership().reassignment(id).isPresent()
+                    ? metadata.change(Commands.cancelMove(id)).thenApply(after -> true)
+                    : CompletableFuture.completedFuture(false);
+        });
     }
 
     public CompletableFuture<ChangeNodeResponse> changeNode(ChangeNodeRequest request) {

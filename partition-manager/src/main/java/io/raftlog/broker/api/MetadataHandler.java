@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -69,6 +70,17 @@ public final class MetadataHandler {
         return metadata.imageWith(topics);
     }
 
+    /** Like {@link #imageWith}, for topic ids. */
+    public CompletableFuture<MetadataImage> imageWithIds(Collection<UUID> ids) {
+        return metadata.imageWhere(
+                image -> ids.stream().allMatch(id -> image.topic(id).isPresent()));
+    }
+
+    /** Returns a view of the metadata for the entries of one request. */
+    public RequestMetadata forRequest() {
+        return new RequestMetadata(metadata);
+    }
+
     /** See {@link MetadataAccess#topic(String)}. */
     public CompletableFuture<RegisteredTopic> topic(String name) {
         return metadata.topic(name);
@@ -82,6 +94,11 @@ public final class MetadataHandler {
     /** The leader of the metadata group; 0 if unknown. */
     public int leaderId() {
         return metadata.leaderId();
+    }
+
+    /** The node that coordinates groups and Kafka's transactions; 0 if unknown. */
+    public int coordinatorId() {
+        return leaderId();
     }
 
     public Map<String, String> topicDefaults() {

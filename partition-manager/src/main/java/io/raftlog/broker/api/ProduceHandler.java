@@ -161,7 +161,7 @@ public final class ProduceHandler {
     /**
      * Fails batches that the {@link Api} has refused, and keeps later ones of their connection from overtaking them.
      */
-    public List<CompletableFuture<Appended>> refuse(
+    List<CompletableFuture<Appended>> refuse(
             PartitionId id, List<ByteBuffer> batches, AppendOrder order, Refusal refusal) {
         return failAll(id, batches, fencesFor(batches, order), new RequestException(refusal).toFuture());
     }
@@ -170,7 +170,7 @@ public final class ProduceHandler {
      * Allows a producer that was refused as unknown to resume with its earliest refused batch, regardless of that
      * batch's sequence number.
      */
-    public void allowResumption(PartitionId id, long producerId) {
+    void allowResumption(PartitionId id, long producerId) {
         routing.find(id).ifPresent(partition -> partition.allowResumption(producerId));
     }
 

@@ -9,6 +9,7 @@ import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionCheckpoint.Producer;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -94,21 +95,23 @@ public final class ReplicaHandler {
         return routing.find(id).flatMap(LocalPartition::status);
     }
 
+    /**
+     * Validates a client's leader epoch against this node's (KIP-320). Returns no refusal if this node is not the
+     * leader, because the request itself then fails with a redirect.
+     */
+    public Optional<Refusal> checkLeaderEpoch(PartitionId id, int epoch) {
+        int leading = leadingEpoch(id);
+        if (leading == 0 || leading == epoch) {
+            return Optional.empty();
+        }
+        return Optional.of(Refusal.of(
+                epoch < leading ? ErrorCode.FENCED_LEADER_EPOCH : ErrorCode.UNKNOWN_LEADER_EPOCH,
+                "the leader of " + routing.name(id) + " has epoch " + leading + ", not " + epoch));
+    }
+
     /** The epoch in which this node leads the partition; 0 if it does not lead. */
-    public int leadingEpoch(PartitionId id) {
+    private int leadingEpoch(PartitionId id) {
         return routing.find(id).map(LocalPartition::leadingEpoch).orElse(0);
-    }
-
-    /** Returns the leader epoch of the record at an offset, or {@code leaderEpoch} if the offset is the log end. */
-    public int epochAt(PartitionId id, long offset, int leaderEpoch) {
-        return routing.find(id)
-                .map(partition -> partition.epochAt(offset, leaderEpoch))
-                .orElse(leaderEpoch);
-    }
-
-    /** The last stable offset; 0 if this node has no replica of the partition. */
-    public long lastStableOffset(PartitionId id) {
-        return routing.find(id).map(LocalPartition::lastStableOffset).orElse(0L);
     }
 
     /** The producers whose state the partition keeps; empty unless this node leads it. */

@@ -47,6 +47,10 @@ public final class TopicCreation {
     /** A request creates at most this many topics automatically. The client asks again for those that are missing. */
     private static final int MAX_AUTO_CREATIONS = 100;
 
+    /** @param assignments as for {@link TopicHandler#create} */
+    public record NewTopic(CreateTopicRequest.Builder request, List<List<Integer>> assignments) {}
+
+    private final boolean createsMissing;
     private final Api api;
     private final TopicHandler topics;
     private final MetadataHandler metadata;
@@ -55,11 +59,22 @@ public final class TopicCreation {
     /** Automatic creations by topic name. Concurrent requests share one proposal and one wait for leaders. */
     private final Map<String, CompletableFuture<Void>> inFlight = new ConcurrentHashMap<>();
 
-    public TopicCreation(Api api, Handlers handlers, LeaderHandler leaders) {
+    /** @param createsMissing whether {@link #createMissing} is enabled */
+    public TopicCreation(Api api, Handlers handlers, LeaderHandler leaders, boolean createsMissing) {
+        this.createsMissing = createsMissing;
         this.api = api;
         this.topics = handlers.topics();
         this.metadata = handlers.metadata();
         this.leaders = leaders;
+    }
+
+    /**
+     * The number of partitions that {@link #addPartitions} would add; 0 if it would fail for the topic or the count.
+     */
+    public static long newPartitions(MetadataImage image, String name, int count) {
+        return image.topic(name)
+                .map(topic -> Math.max(0, (long) count - topic.partitions().size()))
+                .orElse(0L);
     }
 
     /** Throws if the topics of one request together add too many partitions. */
@@ -73,7 +88,7 @@ public final class TopicCreation {
     }
 
     /** Fails if the name is invalid, is in use, or collides with the name of an existing topic. */
-    public CompletableFuture<Void> requireFreeName(String name) {
+    private CompletableFuture<Void> requireFreeName(String name) {
         MetadataImage image = metadata.image();
         // Confirm a collision with a fresh image, because the local image may still contain a deleted topic.
         return (collidingTopic(name, image).isPresent()
@@ -104,12 +119,20 @@ public final class TopicCreation {
     }
 
     /**
-     * Creates a topic whose name has passed {@link #requireFreeName}.
+     * Creates a topic. It authorizes the caller, because other requests create topics as a side effect.
      *
-     * @param assignments as for {@link TopicHandler#create}
+     * @param topic evaluated only for a free name, so that an error in the name is reported first, as in Kafka
      * @param leaderWait the time that is left to wait for leaders; empty if the client does not wait
      */
     public CompletableFuture<TopicInfo> create(
+            Caller caller, String name, Supplier<NewTopic> topic, Supplier<Optional<Duration>> leaderWait) {
+        RequestException.throwIfPresent(api.admit(caller, Permission.Operation.CREATE.topic(name)));
+        return requireFreeName(name)
+                .thenApply(free -> topic.get())
+                .thenCompose(valid -> create(caller, valid.request().setName(name), valid.assignments(), leaderWait));
+    }
+
+    private CompletableFuture<TopicInfo> create(
             Caller caller,
             CreateTopicRequest.Builder request,
             List<List<Integer>> assignments,
@@ -187,8 +210,14 @@ public final class TopicCreation {
         }
     }
 
-    /** Starts the automatic creation of the given topics, if they are missing and the caller may create them. */
+    /**
+     * Starts the automatic creation of the given topics, if it is enabled, they are missing and the caller may create
+     * them.
+     */
     public void createMissing(Caller caller, Collection<String> names) {
+        if (!createsMissing) {
+            return;
+        }
         MetadataImage image = metadata.image();
         List<String> missing = names.stream()
                 .filter(name -> TopicRules.checkNewName(name, image).isEmpty())

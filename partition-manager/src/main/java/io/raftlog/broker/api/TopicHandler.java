@@ -35,12 +35,17 @@ public final class TopicHandler {
     private final MetadataAccess metadata;
     private final MetadataHandler describer;
     private final InstantSource clock;
-    private final ConfigCapacity capacity = new ConfigCapacity();
+    private final ConfigCapacity capacity;
     /** The creations that this node has proposed and not applied yet, by topic name. */
     private final Map<String, CompletableFuture<MetadataImage>> inFlight = new ConcurrentHashMap<>();
 
     public TopicHandler(
-            TopicDefaults defaults, MetadataAccess metadata, MetadataHandler describer, InstantSource clock) {
+            TopicDefaults defaults,
+            MetadataAccess metadata,
+            MetadataHandler describer,
+            ConfigCapacity capacity,
+            InstantSource clock) {
+        this.capacity = capacity;
         this.defaults = defaults;
         this.metadata = metadata;
         this.describer = describer;
@@ -69,7 +74,7 @@ public final class TopicHandler {
                 request.getConfigsMap(),
                 () -> request.getDryRun()
                         ? metadata.change(command, /* dryRun= */ true)
-                        : createInTurn(request.getName(), Commands.createdBy(creator, command)));
+                        : createSerially(request.getName(), Commands.createdBy(creator, command)));
         return created.thenApply(image -> {
             RegisteredTopic topic = image.topic(id)
                     .orElseThrow(() -> new RequestException(
@@ -86,7 +91,7 @@ public final class TopicHandler {
      * Proposes a creation unless another one of the same name is in flight, whose outcome is awaited instead. Clients
      * repeat a creation for as long as they miss the topic, and their copies would pile up in a slow metadata group.
      */
-    private CompletableFuture<MetadataImage> createInTurn(String name, Command command) {
+    private CompletableFuture<MetadataImage> createSerially(String name, Command command) {
         var own = new CompletableFuture<MetadataImage>();
         CompletableFuture<MetadataImage> earlier = inFlight.putIfAbsent(name, own);
         if (earlier != null) {
@@ -103,7 +108,7 @@ public final class TopicHandler {
                             : CompletableFuture.completedFuture(image))
                     .thenCompose(image -> {
                         RequestException.throwIfPresent(TopicRules.checkNewName(name, image));
-                        return createInTurn(name, command);
+                        return createSerially(name, command);
                     });
         }
         CompletableFuture.completedFuture(command).thenCompose(metadata::change).whenComplete((image, failure) -> {

@@ -8,7 +8,6 @@ import io.raftlog.broker.transaction.MemberOfGroup;
 import io.raftlog.broker.transaction.TransactionCoordinator;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.metadata.transaction.Transaction;
-import io.raftlog.metadata.transaction.Transactions;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
@@ -21,6 +20,8 @@ import io.raftlog.protocol.v1.ListTransactionsResponse;
 import io.raftlog.protocol.v1.ListedTransaction;
 import java.time.InstantSource;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -126,9 +127,14 @@ public final class TransactionHandler {
         return listed.build();
     }
 
-    /** This node's replica of all transactions, for listing and describing them. */
-    public Transactions replica() {
-        return coordinator.replica();
+    /** The latest transaction of a transactional id, in this node's replica. */
+    public Optional<Transaction> find(String transactionalId) {
+        return coordinator.replica().find(transactionalId);
+    }
+
+    /** The latest transaction of every transactional id, in this node's replica. */
+    public List<Transaction> all() {
+        return coordinator.replica().all();
     }
 
     /** Handles InitProducerId; see {@link TransactionCoordinator#init}. */

@@ -25,6 +25,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Reads and changes the metadata for request handlers. Futures fail with a {@link RequestException} whose code says
@@ -95,13 +96,18 @@ public final class MetadataAccess {
                         executor);
     }
 
-    /**
-     * Returns the local image if it contains all the given topics, and a fresh image otherwise. Falls back to the local
-     * image if the metadata group is unavailable.
-     */
+    /** Like {@link #imageWhere}, for an image that contains all the given topics. */
     public CompletableFuture<MetadataImage> imageWith(Collection<String> topics) {
+        return imageWhere(image -> image.topics().keySet().containsAll(topics));
+    }
+
+    /**
+     * Returns the local image if it is sufficient, and a fresh image otherwise. Falls back to the local image if the
+     * metadata group is unavailable.
+     */
+    public CompletableFuture<MetadataImage> imageWhere(Predicate<MetadataImage> sufficient) {
         MetadataImage image = image();
-        return image.topics().keySet().containsAll(topics)
+        return sufficient.test(image)
                 ? CompletableFuture.completedFuture(image)
                 : freshImage().exceptionally(failure -> image());
     }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.utils.Utils;
@@ -60,6 +61,11 @@ public record GroupSettings(
         } catch (ConfigException | InvalidConfigurationException e) {
             return Optional.of(Refusal.of(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage())));
         }
+    }
+
+    /** The names, types and defaults of the settings that a group can override. */
+    public static ConfigDef definitions() {
+        return GroupConfig.CONFIG_DEF;
     }
 
     public int heartbeatIntervalMs() {

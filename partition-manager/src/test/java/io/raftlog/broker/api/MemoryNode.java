@@ -174,13 +174,21 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 List::of,
                 () -> Map.of(partitions.keySet().iterator().next(), "its log is short"),
                 clock);
+        var configCapacity = new ConfigCapacity();
+        var topics = new TopicHandler(new NodeConfig.TopicDefaults(6, 3), metadata, describer, configCapacity, clock);
         return new Handlers(
                 produce(Duration.ZERO, Optional::empty),
                 fetch(1 << 20),
                 listOffsets,
                 new ReplicaHandler(routing, Path.of("unused")),
                 describer,
-                new TopicHandler(new NodeConfig.TopicDefaults(6, 3), metadata, describer, clock),
+                topics,
+                new ConfigHandler(
+                        new Api(Authorizer.ALLOW_ALL, gate, NodeMeter.NONE),
+                        metadata,
+                        topics,
+                        GROUP_SETTINGS,
+                        configCapacity),
                 new CompactionHandler(metadata, id -> Optional.empty(), () -> {}, clock),
                 new MembershipHandler(metadata, new NodeLevels(node -> 1)),
                 new RecoveryHandler(

@@ -39,8 +39,8 @@ class TopicHandlersTest {
             .toList();
     private final MetadataHandler metadata =
             new MetadataHandler("c", MemoryNode.NODE, founders, Map.of(), node.metadata, node.leaders);
-    private final TopicHandler topics =
-            new TopicHandler(new NodeConfig.TopicDefaults(6, 3), node.metadata, metadata, InstantSource.system());
+    private final TopicHandler topics = new TopicHandler(
+            new NodeConfig.TopicDefaults(6, 3), node.metadata, metadata, new ConfigCapacity(), InstantSource.system());
 
     @Test
     void aCreatedTopicIsInThisNodesImageWithItsDefaults() {

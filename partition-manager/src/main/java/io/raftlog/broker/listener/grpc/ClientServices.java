@@ -14,7 +14,7 @@ public record ClientServices(Api api, Handlers handlers, int maxBytesPerStream) 
         var endpoints = new GrpcEndpoints(api, executor);
         BrokerService.bind(endpoints, handlers, maxBytesPerStream);
         ClusterService.bind(endpoints, handlers);
-        GroupService.bind(endpoints, handlers.groups());
+        GroupService.bind(endpoints, handlers.groups(), handlers.configs());
         TransactionService.bind(endpoints, handlers.transactions());
         return endpoints;
     }

@@ -7,6 +7,7 @@ import static io.raftlog.broker.api.Permission.Operation.DESCRIBE_CONFIGS;
 import static io.raftlog.broker.api.Permission.Operation.READ;
 import static io.raftlog.broker.api.Permission.Operation.WRITE;
 
+import io.raftlog.broker.api.ConfigHandler;
 import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.runtime.Protos;
@@ -26,7 +27,7 @@ final class GroupService {
 
     private GroupService() {}
 
-    static void bind(GrpcEndpoints endpoints, GroupHandler groups) {
+    static void bind(GrpcEndpoints endpoints, GroupHandler groups, ConfigHandler configs) {
         endpoints.unary(
                 GroupsGrpc.getGroupHeartbeatMethod(),
                 request -> Stream.concat(
@@ -85,11 +86,11 @@ final class GroupService {
         endpoints.bulk(
                 GroupsGrpc.getListGroupConfigsMethod(),
                 request -> List.of(DESCRIBE_CONFIGS.group(Permission.ANY)),
-                (caller, request) -> groups.listConfigs());
+                (caller, request) -> configs.listGroups());
         endpoints.unary(
                 GroupsGrpc.getSetGroupConfigsMethod(),
                 request -> List.of(ALTER_CONFIGS.group(request.getGroup().getGroupId())),
-                (caller, request) -> groups.setConfigs(request));
+                (caller, request) -> configs.setGroup(request));
     }
 
     private static List<Permission> commitPermissions(CommitOffsetsRequest request) {

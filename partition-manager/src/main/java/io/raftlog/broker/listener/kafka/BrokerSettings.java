@@ -1,5 +1,9 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.ConfigChange;
+import io.raftlog.broker.api.ConfigChange.OpType;
+import io.raftlog.broker.api.RequestMetadata;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeConfig.Listener;
 import io.raftlog.model.NodeAddress;
@@ -12,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -140,7 +143,7 @@ final class BrokerSettings implements ConfigResources {
      */
     @Override
     public CompletableFuture<?> alter(
-            String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
+            Caller caller, String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
         if (!name.isEmpty()) {
             requireThisNode(name, backend);
         }

@@ -1,5 +1,8 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.ConfigChange;
+import io.raftlog.broker.api.RequestMetadata;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -24,7 +27,7 @@ final class ClientMetricsSettings implements ConfigResources {
 
     @Override
     public CompletableFuture<?> alter(
-            String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
+            Caller caller, String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
         throw new InvalidRequestException("raftlog collects no metrics of clients");
     }
 }

@@ -1,20 +1,24 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.Caller;
-import io.raftlog.broker.api.Permission;
-import io.raftlog.broker.listener.kafka.ConfigChange.Operation;
+import io.raftlog.broker.api.ConfigChange;
+import io.raftlog.broker.api.ConfigChange.OpType;
+import io.raftlog.broker.api.ConfigChange.Operation;
+import io.raftlog.broker.api.ConfigHandler;
+import io.raftlog.broker.api.RequestMetadata;
 import io.raftlog.broker.listener.kafka.ConfigResources.Setting;
-import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
+import io.raftlog.protocol.Refusal;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -36,6 +40,7 @@ import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.ListConfigResourcesRequest;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the requests that list, describe and alter configs. Each resource type has its {@link ConfigResources}.
@@ -43,9 +48,6 @@ import org.apache.kafka.common.requests.ListConfigResourcesRequest;
  * <p>Thread-safe.
  */
 final class ConfigRequests {
-    /** Every name denotes a group with default settings, so nothing else bounds the size of the response. */
-    private static final int MAX_DESCRIBED_GROUPS = 2_000;
-
     private final Map<ConfigResource.Type, ConfigResources> types = new EnumMap<>(ConfigResource.Type.class);
 
     private final KafkaBackend backend;
@@ -118,16 +120,13 @@ final class ConfigRequests {
         }
         List<DescribeConfigsResource> resources = Duplicates.limit(
                 request.resources(), resource -> resource.resourceType() + "/" + resource.resourceName());
-        if (resources.stream()
-                        .filter(resource -> resource.resourceType() == ConfigResource.Type.GROUP.id())
-                        .count()
-                > MAX_DESCRIBED_GROUPS) {
-            return refuseAll(
-                    request,
-                    Errors.POLICY_VIOLATION,
-                    "describe at most " + MAX_DESCRIBED_GROUPS + " groups in one request");
+        Optional<Refusal> tooMany = ConfigHandler.checkDescribedGroups(resources.stream()
+                .filter(resource -> resource.resourceType() == ConfigResource.Type.GROUP.id())
+                .count());
+        if (tooMany.isPresent()) {
+            return refuseAll(request, KafkaErrors.of(tooMany.get().code()), KafkaErrors.message(tooMany.get()));
         }
-        var metadata = new RequestMetadata(backend.metadata());
+        var metadata = backend.metadata().forRequest();
         return ApiResults.forEach(resources, resource -> describe(resource, request, metadata))
                 .thenApply(results -> new DescribeConfigsResponseData().setResults(results));
     }
@@ -190,7 +189,7 @@ final class ConfigRequests {
             Caller caller, IncrementalAlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
-        var metadata = new RequestMetadata(backend.metadata());
+        var metadata = backend.metadata().forRequest();
         return ApiResults.forEach(
                         request.resources(),
                         entry -> alter(
@@ -212,15 +211,23 @@ final class ConfigRequests {
     private static ConfigChange change(IncrementalAlterConfigsRequestData.AlterConfigsResource entry) {
         return new ConfigChange(
                 entry.configs().stream()
-                        .map(config -> Operation.of(config.configOperation(), config.name(), config.value()))
+                        .map(config -> operation(config.configOperation(), config.name(), config.value()))
                         .toList(),
                 false);
+    }
+
+    private static Operation operation(byte type, String key, @Nullable String value) {
+        AlterConfigOp.OpType known = AlterConfigOp.OpType.forId(type);
+        if (known == null) {
+            throw new InvalidRequestException("unknown operation " + type + " for " + key);
+        }
+        return new Operation(OpType.valueOf(known.name()), key, value);
     }
 
     private CompletableFuture<AlterConfigsResponseData> replace(Caller caller, AlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
-        var metadata = new RequestMetadata(backend.metadata());
+        var metadata = backend.metadata().forRequest();
         return ApiResults.forEach(
                         request.resources(),
                         entry -> alter(
@@ -258,17 +265,9 @@ final class ConfigRequests {
                     new ApiError(Errors.INVALID_REQUEST, "the request names this resource more than once"));
         }
         return ApiResults.attempt(
-                () -> {
-                    // Only topic changes need a ready node, so that log levels can be changed on a node that cannot
-                    // start.
-                    if (resource.type() == ConfigResource.Type.TOPIC.id()) {
-                        RequestException.throwIfPresent(
-                                backend.api().admit(caller, Permission.Operation.ALTER_CONFIGS.topic(resource.name())));
-                    }
-                    return ofType(resource.type())
-                            .alter(resource.name(), change.get(), validateOnly, metadata)
-                            .thenApply(done -> ApiError.NONE);
-                },
+                () -> ofType(resource.type())
+                        .alter(caller, resource.name(), change.get(), validateOnly, metadata)
+                        .thenApply(done -> ApiError.NONE),
                 error -> error);
     }
 }

@@ -1,5 +1,8 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.ConfigChange;
+import io.raftlog.broker.api.RequestMetadata;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,5 +42,6 @@ interface ConfigResources {
     CompletableFuture<List<Setting>> describe(String name, RequestMetadata metadata);
 
     /** Applies the change atomically. */
-    CompletableFuture<?> alter(String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata);
+    CompletableFuture<?> alter(
+            Caller caller, String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata);
 }

@@ -4,12 +4,11 @@ import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchReply.Fetched;
 import io.raftlog.broker.api.FetchRequest.Target;
+import io.raftlog.broker.api.ListOffsetsHandler.Divergence;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
-import io.raftlog.partition.EpochEnd;
 import io.raftlog.partition.Isolation;
-import io.raftlog.partition.PartitionReplica.Status;
 import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +33,6 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles Fetch.
@@ -174,12 +172,16 @@ final class FetchRequests extends KafkaEndpoint {
 
     /** Reports the diverging epoch to a client whose last record is not in this log (KIP-595). */
     private CompletableFuture<?> validateLastFetchedEpoch(Entry entry, short version, FetchResponseData response) {
+        FetchPartition requested = entry.requested();
         return ApiResults.attempt(
                         () -> backend.handlers()
                                 .listOffsets()
-                                .endOf(entry.id(), entry.requested().lastFetchedEpoch())
-                                .thenApply(end -> compareLogs(entry, end.orElse(null))),
-                        error -> Errors.NOT_LEADER_OR_FOLLOWER)
+                                .divergence(entry.id(), requested.lastFetchedEpoch(), requested.fetchOffset())
+                                .thenApply(divergence -> {
+                                    divergence.ifPresent(found -> setDivergence(entry.data(), found));
+                                    return Errors.NONE;
+                                }),
+                        error -> error.is(Errors.OFFSET_OUT_OF_RANGE) ? error.error() : Errors.NOT_LEADER_OR_FOLLOWER)
                 .thenAccept(error -> {
                     if (error != Errors.NONE) {
                         setError(entry.data(), entry.id(), error, version, response);
@@ -187,25 +189,14 @@ final class FetchRequests extends KafkaEndpoint {
                 });
     }
 
-    /** Returns the partition's error, or sets the diverging epoch if there is one. */
-    private Errors compareLogs(Entry entry, @Nullable EpochEnd end) {
-        FetchPartition requested = entry.requested();
-        Status status = backend.replicas().status(entry.id()).orElse(null);
-        if (status == null) {
-            return Errors.NOT_LEADER_OR_FOLLOWER;
-        } else if (end == null || requested.fetchOffset() < status.logStartOffset()) {
-            return Errors.OFFSET_OUT_OF_RANGE;
-        } else if (end.epoch() < requested.lastFetchedEpoch() || end.endOffset() < requested.fetchOffset()) {
-            entry.data()
-                    .setDivergingEpoch(
-                            new EpochEndOffset().setEpoch(end.epoch()).setEndOffset(end.endOffset()))
-                    .setHighWatermark(status.highWatermark())
-                    .setLastStableOffset(
-                            Math.min(status.highWatermark(), backend.replicas().lastStableOffset(entry.id())))
-                    .setLogStartOffset(status.logStartOffset())
-                    .setAbortedTransactions(null);
-        }
-        return Errors.NONE;
+    private static void setDivergence(PartitionData data, Divergence divergence) {
+        data.setDivergingEpoch(new EpochEndOffset()
+                        .setEpoch(divergence.end().epoch())
+                        .setEndOffset(divergence.end().endOffset()))
+                .setHighWatermark(divergence.highWatermark())
+                .setLastStableOffset(divergence.lastStableOffset())
+                .setLogStartOffset(divergence.logStartOffset())
+                .setAbortedTransactions(null);
     }
 
     private void read(

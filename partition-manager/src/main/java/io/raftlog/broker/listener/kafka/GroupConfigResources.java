@@ -1,8 +1,9 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.ConfigChange;
+import io.raftlog.broker.api.RequestMetadata;
 import io.raftlog.broker.config.GroupSettings;
-import io.raftlog.metadata.Commands;
-import io.raftlog.metadata.MetadataImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +12,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.coordinator.group.GroupConfig;
 
@@ -38,10 +38,9 @@ final class GroupConfigResources implements ConfigResources {
 
     @Override
     public CompletableFuture<List<Setting>> describe(String groupId, RequestMetadata metadata) {
-        requireName(groupId);
-        Map<String, String> set = backend.metadata().image().groupConfigs().of(groupId);
+        Map<String, String> set = backend.handlers().configs().ofGroup(groupId);
         AbstractConfig node = settings.coordinatorConfig();
-        return CompletableFuture.completedFuture(GroupConfig.CONFIG_DEF.configKeys().values().stream()
+        return CompletableFuture.completedFuture(GroupSettings.definitions().configKeys().values().stream()
                 .map(key -> setting(key, set, node))
                 .toList());
     }
@@ -67,23 +66,7 @@ final class GroupConfigResources implements ConfigResources {
 
     @Override
     public CompletableFuture<?> alter(
-            String groupId, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
-        return metadata.freshImage().thenCompose(image -> alter(groupId, change, image, validateOnly));
-    }
-
-    private CompletableFuture<?> alter(String groupId, ConfigChange change, MetadataImage image, boolean validateOnly) {
-        if (image.level() < Commands.GROUP_CONFIGS_LEVEL) {
-            throw new InvalidRequestException(
-                    "groups have no settings at this cluster level (raftlog cluster upgrade)");
-        }
-        ConfigChange.Delta delta = change.delta(image.groupConfigs().of(groupId), GroupConfig.CONFIG_DEF);
-        requireName(groupId);
-        return backend.handlers().groups().alterConfigs(image, groupId, delta.set(), delta.unset(), validateOnly);
-    }
-
-    private static void requireName(String groupId) {
-        if (groupId.isEmpty()) {
-            throw new InvalidRequestException("the group has no name");
-        }
+            Caller caller, String groupId, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
+        return backend.handlers().configs().alterGroup(groupId, change, validateOnly, metadata);
     }
 }

@@ -149,7 +149,7 @@ final class GroupRequests {
             return response.setErrorCode(Errors.INVALID_REQUEST.code())
                     .setErrorMessage("this version of raftlog has no share groups");
         }
-        Optional<Broker> coordinator = backend.broker(backend.metadata().leaderId());
+        Optional<Broker> coordinator = backend.broker(backend.metadata().coordinatorId());
         if (coordinator.isEmpty()) {
             return response.setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())
                     .setErrorMessage("the leader of the metadata group is unknown");
@@ -177,7 +177,7 @@ final class GroupRequests {
         }
         var request = new CreateTopicsRequestData().setTimeoutMs(CREATE_TOPICS_TIMEOUT_MS);
         missing.forEach(topic -> request.topics().add(topic.duplicate()));
-        return topics.createFor(caller, request).thenApply(created -> {
+        return topics.create(caller, request).thenApply(created -> {
             String failures = created.topics().stream()
                     .filter(topic -> !CREATED.contains(Errors.forCode(topic.errorCode())))
                     .map(topic -> "; cannot create " + topic.name() + ": " + topic.errorMessage())

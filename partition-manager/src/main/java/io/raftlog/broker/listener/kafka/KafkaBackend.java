@@ -4,8 +4,9 @@ import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.LeaderHandler;
 import io.raftlog.broker.api.MetadataHandler;
+import io.raftlog.broker.api.ProduceRound;
 import io.raftlog.broker.api.ReplicaHandler;
-import io.raftlog.broker.api.TransactionalProduce;
+import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.group.hosted.KafkaGroups;
@@ -37,7 +38,8 @@ public record KafkaBackend(
         Api api,
         Handlers handlers,
         LeaderHandler leaders,
-        TransactionalProduce transactionalProduce,
+        TopicCreation creation,
+        ProduceRound.Factory produceRounds,
         KafkaGroups groups,
         Executor executor) {
     static final int NO_LEADER_EPOCH = -1;
@@ -48,13 +50,13 @@ public record KafkaBackend(
     /**
      * The replicas and the leader of a partition.
      *
-     * @param alive the replicas on nodes that are not suspected; they are reported as the ISR
+     * @param inSync see {@link LeaderHandler#inSyncReplicas}
      */
-    record Layout(List<Integer> replicas, List<Integer> alive, Optional<LeaderAndEpoch> leader) {
+    record Layout(List<Integer> replicas, List<Integer> inSync, Optional<LeaderAndEpoch> leader) {
         static final int NO_NODE = -1;
 
         List<Integer> offline() {
-            return replicas.stream().filter(node -> !alive.contains(node)).toList();
+            return replicas.stream().filter(node -> !inSync.contains(node)).toList();
         }
 
         int leaderId() {
@@ -110,23 +112,20 @@ public record KafkaBackend(
                 : Errors.UNKNOWN_TOPIC_OR_PARTITION;
     }
 
-    /**
-     * Validates a client's leader epoch against this node's (KIP-320). The check is skipped if the client sent no
-     * epoch, or if this node is not the leader, which the handler reports itself.
-     */
+    /** See {@link ReplicaHandler#checkLeaderEpoch}. A client without an epoch sends {@link #NO_LEADER_EPOCH}. */
     Errors checkLeaderEpoch(PartitionId id, int currentLeaderEpoch) {
-        int leading = currentLeaderEpoch == NO_LEADER_EPOCH ? 0 : replicas().leadingEpoch(id);
-        if (leading == 0 || leading == currentLeaderEpoch) {
-            return Errors.NONE;
-        }
-        return currentLeaderEpoch < leading ? Errors.FENCED_LEADER_EPOCH : Errors.UNKNOWN_LEADER_EPOCH;
+        return currentLeaderEpoch == NO_LEADER_EPOCH
+                ? Errors.NONE
+                : replicas()
+                        .checkLeaderEpoch(id, currentLeaderEpoch)
+                        .map(refusal -> KafkaErrors.of(refusal.code()))
+                        .orElse(Errors.NONE);
     }
 
     Layout layout(RegisteredTopic topic, int partition) {
-        List<Integer> replicas = topic.partitions().get(partition).replicas();
         return new Layout(
-                replicas,
-                replicas.stream().filter(node -> !leaders.isSuspected(node)).toList(),
+                topic.partitions().get(partition).replicas(),
+                leaders.inSyncReplicas(topic, partition),
                 leaders.find(topic.partitionId(partition)));
     }
 

@@ -59,6 +59,8 @@ final class KafkaErrors {
             case NOT_LEADER, REPLICA_NOT_HERE, NOT_READY -> Errors.NOT_LEADER_OR_FOLLOWER;
             // librdkafka reports the records as "possibly persisted" after this error.
             case LEADERSHIP_LOST -> Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+            case FENCED_LEADER_EPOCH -> Errors.FENCED_LEADER_EPOCH;
+            case UNKNOWN_LEADER_EPOCH -> Errors.UNKNOWN_LEADER_EPOCH;
             case BUSY -> Errors.NOT_ENOUGH_REPLICAS;
             case METADATA_UNAVAILABLE, TIMED_OUT, CONNECTION_LOST -> Errors.REQUEST_TIMED_OUT;
             case READ_UNAVAILABLE -> Errors.OFFSET_NOT_AVAILABLE;

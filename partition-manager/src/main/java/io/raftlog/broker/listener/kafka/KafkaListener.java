@@ -5,7 +5,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.NodeAddress;
@@ -68,14 +67,13 @@ public final class KafkaListener implements AutoCloseable {
     static KafkaApis apis(KafkaBackend backend, FetchRequests fetches, InstantSource clock) {
         KafkaApis apis =
                 new KafkaApis(backend.api(), () -> backend.metadata().image().level(), backend.executor());
-        var creation = new TopicCreation(backend.api(), backend.handlers(), backend.leaders());
-        new MetadataRequests(backend, creation).serveIn(apis);
+        new MetadataRequests(backend).serveIn(apis);
         new TransactionRequests(backend).serveIn(apis);
         new TransactionListRequests(backend, clock).serveIn(apis);
         new ProduceRequests(backend).serveIn(apis);
         fetches.serveIn(apis);
         new OffsetRequests(backend).serveIn(apis);
-        var topics = new TopicRequests(backend, creation);
+        var topics = new TopicRequests(backend);
         topics.serveIn(apis);
         new GroupRequests(backend, topics).serveIn(apis);
         new TopicDeletionRequests(backend).serveIn(apis);

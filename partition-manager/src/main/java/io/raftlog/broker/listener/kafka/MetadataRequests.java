@@ -47,10 +47,10 @@ final class MetadataRequests {
 
     private final TopicCreation creation;
 
-    MetadataRequests(KafkaBackend backend, TopicCreation creation) {
+    MetadataRequests(KafkaBackend backend) {
         this.backend = backend;
 
-        this.creation = creation;
+        this.creation = backend.creation();
     }
 
     void serveIn(KafkaApis apis) {
@@ -89,8 +89,7 @@ final class MetadataRequests {
         return backend.metadata()
                 .imageWith(names)
                 .thenCompose(image -> {
-                    if (request.allowAutoTopicCreation()
-                            && backend.config().kafka().orElseThrow().createsTopics()) {
+                    if (request.allowAutoTopicCreation()) {
                         creation.createMissing(caller, names);
                     }
                     return creation.awaitCreations(names);
@@ -103,14 +102,9 @@ final class MetadataRequests {
     }
 
     private CompletableFuture<MetadataResponseData> byId(MetadataRequest request, List<Uuid> ids) {
-        boolean known = ids.stream().allMatch(id -> backend.topic(null, id).isPresent());
-        CompletableFuture<?> lookedUp = known
-                ? CompletableFuture.completedFuture(null)
-                : backend.metadata()
-                        .freshImage()
-                        .exceptionally(failure -> backend.metadata().image());
-        return lookedUp.thenCompose(done ->
-                        withLeaders(image -> ids.stream().map(id -> image.topic(KafkaBackend.uuid(id)))))
+        return backend.metadata()
+                .imageWithIds(ids.stream().map(KafkaBackend::uuid).toList())
+                .thenCompose(done -> withLeaders(image -> ids.stream().map(id -> image.topic(KafkaBackend.uuid(id)))))
                 .thenApply(image -> response(
                         request,
                         ids.stream()
@@ -197,7 +191,7 @@ final class MetadataRequests {
                 .setLeaderId(layout.leaderId())
                 .setLeaderEpoch(layout.leaderEpoch())
                 .setReplicaNodes(layout.replicas())
-                .setIsrNodes(layout.alive())
+                .setIsrNodes(layout.inSync())
                 .setOfflineReplicas(layout.offline());
     }
 

@@ -147,12 +147,11 @@ final class OffsetRequests {
         if (found.offset() < 0 || remote) {
             return response;
         }
-        int leaderEpoch = backend.replicas().leadingEpoch(id);
-        if (version >= HAS_LEADER_EPOCH && leaderEpoch != 0) {
-            response.setLeaderEpoch(
-                    timestamp == ListOffsetsRequest.LATEST_TIMESTAMP
-                            ? leaderEpoch
-                            : backend.replicas().epochAt(id, found.offset(), leaderEpoch));
+        if (version >= HAS_LEADER_EPOCH) {
+            backend.handlers()
+                    .listOffsets()
+                    .epochOf(id, position(timestamp, Isolation.READ_UNCOMMITTED), found.offset())
+                    .ifPresent(response::setLeaderEpoch);
         }
         return response.setOffset(found.offset()).setTimestamp(found.timestamp());
     }

@@ -2,21 +2,18 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.ProduceRound;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
-import io.raftlog.partition.AppendResult;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
-import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -74,15 +71,9 @@ final class ProduceRequests {
         apis.register(ApiKeys.PRODUCE, Round::new);
     }
 
-    private record Append(ByteBuffer batch, CompletableFuture<AppendResult.Appended> result) {}
-
-    /**
-     * The requests that a connection starts together. All their batches for a partition are appended at once, so that
-     * they can share one entry of the Raft log.
-     */
+    /** The requests that a connection starts together. They all have the same transactional id. */
     private final class Round extends KafkaEndpoint {
-        private final Map<PartitionId, List<Append>> appends = new LinkedHashMap<>();
-        private final List<KafkaRequest> admitted = new ArrayList<>();
+        private @Nullable ProduceRound round;
 
         Round() {
             super(ApiKeys.PRODUCE);
@@ -90,67 +81,34 @@ final class ProduceRequests {
 
         @Override
         public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
-            admitted.add(request);
-            return produce((ProduceRequest) request.body(), appends, request.order());
+            round = round == null ? start(request) : round;
+            return produce((ProduceRequest) request.body(), round, request.order());
         }
 
-        /**
-         * Refuses the batches via the connection's {@link AppendOrder}, so that later batches cannot overtake them if
-         * the node becomes ready in the meantime.
-         */
+        /** Refuses the batches in a round, so that later ones cannot overtake them if the node becomes ready. */
         @Override
         CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
-            Map<PartitionId, List<Append>> refused = new LinkedHashMap<>();
+            ProduceRound refused = start(request);
             CompletableFuture<Reply> reply = produce((ProduceRequest) request.body(), refused, request.order());
-            refused.forEach((id, batches) -> forward(
-                    backend.handlers().produce().refuse(id, buffers(batches), request.order(), refusal), batches));
+            refused.refuse(refusal);
             return reply;
         }
 
         @Override
         void flush() {
-            appends.forEach((id, batches) -> append(id, batches, admitted.get(0)));
-            admitted.forEach(request -> enlist((ProduceRequest) request.body()));
-        }
-    }
-
-    /**
-     * Adds the request's partitions to its transaction, or verifies that the producer has added them. The request's
-     * batches are already waiting for the result.
-     */
-    private void enlist(ProduceRequest request) {
-        String transactionalId = request.transactionalId();
-        if (transactionalId == null) {
-            return;
-        }
-        Set<PartitionId> partitions = new HashSet<>();
-        RecordBatch batch = null;
-        for (TopicProduceData topic : request.data().topicData()) {
-            for (PartitionProduceData partition : topic.partitionData()) {
-                backend.partition(topic.name(), topic.topicId(), partition.index())
-                        .ifPresent(partitions::add);
-                // All batches of a request belong to one producer.
-                batch = batch == null ? parseOrNull(batch(partition)) : batch;
+            if (round != null) {
+                round.append();
             }
         }
-        if (batch != null && request.version() >= LEADER_ENLISTS) {
-            backend.transactionalProduce().enlist(transactionalId, batch, partitions);
-        } else if (batch != null) {
-            backend.transactionalProduce().verify(transactionalId, batch, partitions);
+
+        private ProduceRound start(KafkaRequest first) {
+            return backend.produceRounds().start(((ProduceRequest) first.body()).transactionalId(), first.order());
         }
     }
 
     private static boolean isTransactional(ByteBuffer bytes) {
-        RecordBatch batch = parseOrNull(bytes);
+        RecordBatch batch = ProduceRound.headerOrNull(bytes);
         return batch != null && batch.isTransactional();
-    }
-
-    private static @Nullable RecordBatch parseOrNull(ByteBuffer batch) {
-        try {
-            return RecordBatch.of(batch);
-        } catch (CorruptBatchException e) {
-            return null;
-        }
     }
 
     /**
@@ -162,35 +120,8 @@ final class ProduceRequests {
                 : ByteBuffer.allocate(0);
     }
 
-    /** @param first the first request of the round, whose requests all have the same transactional id */
-    private void append(PartitionId id, List<Append> appends, KafkaRequest first) {
-        String transactionalId = Objects.requireNonNullElse(((ProduceRequest) first.body()).transactionalId(), "");
-        try {
-            forward(backend.handlers().produce().append(id, transactionalId, buffers(appends), first.order()), appends);
-        } catch (RuntimeException e) {
-            appends.forEach(append -> append.result().completeExceptionally(e));
-        }
-    }
-
-    private static List<ByteBuffer> buffers(List<Append> appends) {
-        return appends.stream().map(Append::batch).toList();
-    }
-
-    private static void forward(List<CompletableFuture<AppendResult.Appended>> results, List<Append> appends) {
-        for (int i = 0; i < appends.size(); i++) {
-            CompletableFuture<AppendResult.Appended> target = appends.get(i).result();
-            results.get(i).whenComplete((appended, failure) -> {
-                if (failure == null) {
-                    target.complete(appended);
-                } else {
-                    target.completeExceptionally(failure);
-                }
-            });
-        }
-    }
-
-    private CompletableFuture<Reply> produce(
-            ProduceRequest request, Map<PartitionId, List<Append>> appends, AppendOrder order) {
+    private CompletableFuture<Reply> produce(ProduceRequest request, ProduceRound round, AppendOrder order) {
+        ProduceRound.Request appends = round.request(request.version() >= LEADER_ENLISTS);
         Map<Comparable<?>, TopicProduceResponse> byTopic = new LinkedHashMap<>();
         Predicate<PartitionId> isKept = Duplicates.limiter(Duplicates.MAX_REPEATED_PARTITIONS);
         List<CompletableFuture<?>> results = new ArrayList<>();
@@ -269,7 +200,7 @@ final class ProduceRequests {
             ProduceRequest request,
             PartitionProduceResponse response,
             Predicate<PartitionId> isKept,
-            Map<PartitionId, List<Append>> appends) {
+            ProduceRound.Request appends) {
         short version = request.version();
         Optional<PartitionId> id = backend.partition(topic.name(), topic.topicId(), partition.index());
         if (id.isEmpty() || !VALID_ACKS.contains(request.acks())) {
@@ -290,36 +221,16 @@ final class ProduceRequests {
                     .setErrorMessage(version >= HAS_MESSAGE ? malformed.get().getMessage() : null);
             return CompletableFuture.completedFuture(null);
         }
-        Append append = new Append(batch(partition), new CompletableFuture<>());
-        appends.computeIfAbsent(id.get(), none -> new ArrayList<>()).add(append);
-        return append.result().handle((appended, failure) -> {
+        ByteBuffer batch = batch(partition);
+        return appends.add(id.get(), batch).handle((appended, failure) -> {
             if (failure == null) {
                 return response.setBaseOffset(appended.baseOffset())
                         .setLogAppendTimeMs(appended.logAppendTime())
                         .setLogStartOffset(appended.logStartOffset());
             }
-            Refusal refusal = resumable(
-                    id.get(), append.batch(), RequestException.unwrap(failure).refusal(), version);
-            setError(id.get(), append.batch(), refusal, version, response);
+            setError(id.get(), batch, RequestException.unwrap(failure).refusal(), version, response);
             return response;
         });
-    }
-
-    /**
-     * Converts UNKNOWN_PRODUCER into a retriable error, and makes the partition accept the retry. Kafka accepts any
-     * sequence number from an unknown producer, and some clients cannot recover from UNKNOWN_PRODUCER_ID.
-     */
-    private Refusal resumable(PartitionId id, ByteBuffer bytes, Refusal refusal, short version) {
-        if (refusal.code() != ErrorCode.UNKNOWN_PRODUCER) {
-            return refusal;
-        }
-        RecordBatch batch = RecordBatch.of(bytes);
-        if (batch.isTransactional() && version >= LEADER_ENLISTS) {
-            // In this protocol version, each transaction has its own epoch and must start at sequence 0.
-            return Refusal.of(ErrorCode.OUT_OF_ORDER_SEQUENCE, refusal.message());
-        }
-        backend.handlers().produce().allowResumption(id, batch.producerId());
-        return Refusal.of(ErrorCode.BUSY, refusal.message() + "; a retry of its oldest batch will be accepted");
     }
 
     /**

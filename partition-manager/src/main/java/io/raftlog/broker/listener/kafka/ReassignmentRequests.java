@@ -1,12 +1,12 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.MembershipHandler;
+import io.raftlog.broker.api.RequestMetadata;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
-import io.raftlog.protocol.v1.CancelMoveRequest;
 import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.MoveReplicasRequest;
 import io.raftlog.protocol.v1.ReplicaMove;
@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignableTopic;
@@ -141,48 +140,42 @@ final class ReassignmentRequests {
                 .setAllowReplicationFactorChange(request.allowReplicationFactorChange()
                         || request.topics().isEmpty());
         List<Supplier<CompletableFuture<ReassignablePartitionResponse>>> moves = new ArrayList<>();
+        RequestMetadata metadata = backend.metadata().forRequest();
         for (ReassignableTopic topic : request.topics()) {
             var partitions = new ReassignableTopicResponse().setName(topic.name());
             response.responses().add(partitions);
             for (ReassignablePartition partition : topic.partitions()) {
                 var result = new ReassignablePartitionResponse().setPartitionIndex(partition.partitionIndex());
                 partitions.partitions().add(result);
-                moves.add(() -> move(topic.name(), partition, result));
+                moves.add(() -> move(topic.name(), partition, result, metadata));
             }
         }
         return ApiResults.forEach(moves, Supplier::get).thenApply(done -> response);
     }
 
     private CompletableFuture<ReassignablePartitionResponse> move(
-            String topic, ReassignablePartition partition, ReassignablePartitionResponse result) {
+            String topic,
+            ReassignablePartition partition,
+            ReassignablePartitionResponse result,
+            RequestMetadata metadata) {
         MembershipHandler membership = backend.handlers().membership();
         int index = partition.partitionIndex();
         List<Integer> target = partition.replicas();
-        if (target == null && !isMoving(topic, index)) {
-            boolean exists = backend.partition(topic, Uuid.ZERO_UUID, index).isPresent();
-            result.setErrorCode(
-                    (exists ? Errors.NO_REASSIGNMENT_IN_PROGRESS : Errors.UNKNOWN_TOPIC_OR_PARTITION).code());
-            return CompletableFuture.completedFuture(result);
-        }
         return ApiResults.attempt(
-                () -> (target == null
-                                ? membership.cancel(CancelMoveRequest.newBuilder()
-                                        .setTopic(topic)
-                                        .setPartition(index)
-                                        .build())
-                                : membership.move(MoveReplicasRequest.newBuilder()
+                () -> target == null
+                        ? membership
+                                .cancel(topic, index, metadata)
+                                .thenApply(cancelled -> cancelled
+                                        ? result
+                                        : result.setErrorCode(Errors.NO_REASSIGNMENT_IN_PROGRESS.code()))
+                        : membership
+                                .move(MoveReplicasRequest.newBuilder()
                                         .addMoves(ReplicaMove.newBuilder()
                                                 .setTopic(topic)
                                                 .setPartition(index)
                                                 .addAllTo(target))
-                                        .build()))
-                        .thenApply(response -> result),
+                                        .build())
+                                .thenApply(response -> result),
                 error -> result.setErrorCode(error.error().code()).setErrorMessage(error.message()));
-    }
-
-    private boolean isMoving(String topic, int partition) {
-        return backend.partition(topic, Uuid.ZERO_UUID, partition)
-                .flatMap(backend.metadata().image().membership()::reassignment)
-                .isPresent();
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.api.RequestMetadata;
 import io.raftlog.broker.api.TopicHandler;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
@@ -86,7 +87,7 @@ final class TopicDeletionRequests {
         }
         distinct.addAll(duplicates);
         entries.addAll(distinct);
-        var metadata = new RequestMetadata(backend.metadata());
+        var metadata = backend.metadata().forRequest();
         return ApiResults.forEach(
                         entries,
                         target -> ApiResults.attempt(

@@ -99,7 +99,7 @@ final class TopicPartitionsRequests {
                 .setLeaderId(layout.leaderId())
                 .setLeaderEpoch(layout.leaderEpoch())
                 .setReplicaNodes(layout.replicas())
-                .setIsrNodes(layout.alive())
+                .setIsrNodes(layout.inSync())
                 .setEligibleLeaderReplicas(List.of())
                 .setLastKnownElr(List.of())
                 .setOfflineReplicas(layout.offline());

@@ -1,14 +1,12 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.Caller;
-import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.protocol.ByteStrings;
-import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.TopicInfo;
 import java.time.Duration;
@@ -63,16 +61,15 @@ final class TopicRequests {
     private final TopicCreation creation;
     private final TopicSettings settings;
 
-    TopicRequests(KafkaBackend backend, TopicCreation creation) {
+    TopicRequests(KafkaBackend backend) {
         this.backend = backend;
-        this.creation = creation;
+        this.creation = backend.creation();
         this.settings = new TopicSettings(backend);
     }
 
     void serveIn(KafkaApis apis) {
         apis.<CreateTopicsRequest>serve(
-                ApiKeys.CREATE_TOPICS,
-                (context, request) -> create(KafkaRequest.caller(context), request.data(), name -> Optional.empty()));
+                ApiKeys.CREATE_TOPICS, (context, request) -> create(KafkaRequest.caller(context), request.data()));
         apis.<CreatePartitionsRequest>serve(
                 ApiKeys.CREATE_PARTITIONS, (context, request) -> addPartitions(request.data()));
     }
@@ -123,13 +120,7 @@ final class TopicRequests {
                         .toList());
     }
 
-    /** Creates topics as a side effect of another request. The permission is checked for each topic. */
-    CompletableFuture<CreateTopicsResponseData> createFor(Caller caller, CreateTopicsRequestData request) {
-        return create(caller, request, name -> backend.api().admit(caller, Permission.Operation.CREATE.topic(name)));
-    }
-
-    private CompletableFuture<CreateTopicsResponseData> create(
-            Caller caller, CreateTopicsRequestData request, Function<String, Optional<Refusal>> admit) {
+    CompletableFuture<CreateTopicsResponseData> create(Caller caller, CreateTopicsRequestData request) {
         Supplier<Optional<Duration>> leaderWait = leaderWait(request.timeoutMs());
         long partitions = namedOnce(request.topics(), CreatableTopic::name)
                 .filter(topic -> !topic.name().equals(Topic.CLUSTER_METADATA_TOPIC_NAME))
@@ -139,16 +130,9 @@ final class TopicRequests {
                         request.topics(),
                         CreatableTopic::name,
                         CompletableFuture.completedFuture(partitions),
-                        topic -> {
-                            RequestException.throwIfPresent(admit.apply(topic.name()));
-                            return creation.requireFreeName(topic.name())
-                                    .thenCompose(free -> creation.create(
-                                            caller,
-                                            newTopic(topic).setDryRun(request.validateOnly()),
-                                            assignments(topic),
-                                            leaderWait))
-                                    .thenApply(this::result);
-                        },
+                        topic -> creation.create(
+                                        caller, topic.name(), () -> newTopic(topic, request.validateOnly()), leaderWait)
+                                .thenApply(this::result),
                         (name, error) -> new CreatableTopicResult()
                                 .setName(name)
                                 .setErrorCode(error.error().code())
@@ -170,7 +154,7 @@ final class TopicRequests {
      * Translates a topic. In Kafka's protocol, a count of -1 selects the default and 0 is invalid; in a
      * {@link CreateTopicRequest}, 0 selects the default.
      */
-    private CreateTopicRequest.Builder newTopic(CreatableTopic topic) {
+    private TopicCreation.NewTopic newTopic(CreatableTopic topic, boolean validateOnly) {
         Map<String, String> configs = new HashMap<>();
         for (CreatableTopicConfig config : topic.configs()) {
             if (config.value() == null) {
@@ -189,11 +173,12 @@ final class TopicRequests {
         } else if (partitions(topic) == 0) {
             throw new InvalidPartitionsException("a topic has at least one partition");
         }
-        return CreateTopicRequest.newBuilder()
-                .setName(topic.name())
+        var request = CreateTopicRequest.newBuilder()
+                .setDryRun(validateOnly)
                 .setPartitions(partitions(topic))
                 .setReplicationFactor(Math.max(0, replicas))
                 .putAllConfigs(configs);
+        return new TopicCreation.NewTopic(request, assignments);
     }
 
     /** The replicas of each partition. */
@@ -232,13 +217,10 @@ final class TopicRequests {
         Supplier<Optional<Duration>> leaderWait = leaderWait(request.timeoutMs());
         // Use a fresh image, because the number of new partitions depends on the current count.
         CompletableFuture<MetadataImage> current = backend.metadata().freshImage();
-        CompletableFuture<Long> newPartitions = current.thenApply(image -> namedOnce(
-                        request.topics(), CreatePartitionsTopic::name)
-                .mapToLong(topic -> image.topic(topic.name())
-                        .map(known -> Math.max(
-                                0, (long) topic.count() - known.partitions().size()))
-                        .orElse(0L))
-                .sum());
+        CompletableFuture<Long> newPartitions =
+                current.thenApply(image -> namedOnce(request.topics(), CreatePartitionsTopic::name)
+                        .mapToLong(topic -> TopicCreation.newPartitions(image, topic.name(), topic.count()))
+                        .sum());
         return forEachTopic(
                         request.topics(),
                         CreatePartitionsTopic::name,

@@ -1,20 +1,16 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.runtime.RequestException;
-import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.api.ConfigChange;
+import io.raftlog.broker.api.RequestMetadata;
 import io.raftlog.metadata.TopicConfigs;
-import io.raftlog.protocol.Names;
-import io.raftlog.protocol.v1.AlterTopicRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.server.config.ConfigSynonym;
 import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
@@ -44,9 +40,9 @@ final class TopicSettings implements ConfigResources {
 
     @Override
     public CompletableFuture<List<Setting>> describe(String name, RequestMetadata metadata) {
-        RequestException.throwIfPresent(Names.check("topic name", name));
-        return metadata.image(local -> local.topic(name).isPresent())
-                .thenApply(image -> backend.metadata().requireTopic(name, image))
+        return backend.handlers()
+                .configs()
+                .topic(name, metadata)
                 .thenApply(topic -> of(topic.configs(), topic.replicationFactor()));
     }
 
@@ -86,29 +82,7 @@ final class TopicSettings implements ConfigResources {
 
     @Override
     public CompletableFuture<?> alter(
-            String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
-        if (name.isEmpty()) {
-            throw new InvalidRequestException("the topic has no name");
-        }
-        CompletableFuture<MetadataImage> image = metadata.image(
-                local -> !change.isRelative() && local.topic(name).isPresent());
-        return image.thenCompose(current ->
-                backend.handlers().topics().alter(topicChange(name, change, validateOnly, current), List.of()));
-    }
-
-    private AlterTopicRequest topicChange(String name, ConfigChange change, boolean validateOnly, MetadataImage image) {
-        Optional<RegisteredTopic> topic = image.topic(name);
-        Map<String, String> before = topic.isPresent() ? topic.get().configs() : Map.of();
-        ConfigChange.Delta delta = change.delta(before, DEFINITIONS);
-        if (topic.isEmpty()) {
-            RequestException.throwIfPresent(Names.check("topic name", name));
-            RequestException.throwIfPresent(TopicConfigs.check(delta.set(), 1));
-        }
-        return AlterTopicRequest.newBuilder()
-                .setName(backend.metadata().requireTopic(name, image).name())
-                .putAllSetConfigs(delta.set())
-                .addAllUnsetConfigs(delta.unset())
-                .setDryRun(validateOnly)
-                .build();
+            Caller caller, String name, ConfigChange change, boolean validateOnly, RequestMetadata metadata) {
+        return backend.handlers().configs().alterTopic(caller, name, change, validateOnly, metadata);
     }
 }

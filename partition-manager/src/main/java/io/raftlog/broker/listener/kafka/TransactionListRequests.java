@@ -64,8 +64,7 @@ final class TransactionListRequests {
 
     private TransactionState describe(String id) {
         TransactionState state = new TransactionState().setTransactionalId(id);
-        Optional<Transaction> found =
-                backend.handlers().transactions().replica().find(id);
+        Optional<Transaction> found = backend.handlers().transactions().find(id);
         if (id.isEmpty()) {
             return state.setErrorCode(Errors.INVALID_REQUEST.code());
         }
@@ -97,7 +96,7 @@ final class TransactionListRequests {
     /** Clients query all nodes and merge the responses, so only the coordinator lists transactions. */
     private ListTransactionsResponseData list(ListTransactionsRequestData request) {
         var response = new ListTransactionsResponseData();
-        if (backend.metadata().leaderId() != backend.nodeId()) {
+        if (backend.metadata().coordinatorId() != backend.nodeId()) {
             return response;
         }
         response.setUnknownStateFilters(request.stateFilters().stream()
@@ -113,7 +112,7 @@ final class TransactionListRequests {
             return new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
         }
         long nowMs = clock.millis();
-        List<Transaction> all = backend.handlers().transactions().replica().all();
+        List<Transaction> all = backend.handlers().transactions().all();
         long characters = all.stream().mapToLong(one -> one.id().length()).sum();
         if (ids.isPresent() && characters * ids.get().programSize() > MAX_MATCH_STEPS) {
             return new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());

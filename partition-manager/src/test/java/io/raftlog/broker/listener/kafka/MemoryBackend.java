@@ -2,8 +2,11 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Authorizer;
+import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.LeaderHandler;
 import io.raftlog.broker.api.MemoryNode;
+import io.raftlog.broker.api.ProduceRound;
+import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.cluster.liveness.ElectableReplica;
 import io.raftlog.broker.cluster.liveness.Liveness;
@@ -42,6 +45,8 @@ final class MemoryBackend {
     @SuppressWarnings("NullAway")
     static KafkaBackend of(MemoryNode node, Liveness liveness, Supplier<NodeAddress> address, Api api)
             throws NodeStartException {
+        Handlers handlers = node.handlers(null);
+        var leaders = new LeaderHandler(MemoryNode.NODE, node.metadata, node.leaders, liveness, node, Runnable::run);
         return new KafkaBackend(
                 NodeConfig.of(Map.of(
                         "cluster.id",
@@ -57,9 +62,10 @@ final class MemoryBackend {
                 NodeConfig.Listener.DEFAULT,
                 address,
                 api,
-                node.handlers(null),
-                new LeaderHandler(MemoryNode.NODE, node.metadata, node.leaders, liveness, node, Runnable::run),
-                null,
+                handlers,
+                leaders,
+                new TopicCreation(api, handlers, leaders, true),
+                new ProduceRound.Factory(handlers.produce(), null, node.metadata),
                 null,
                 Runnable::run);
     }

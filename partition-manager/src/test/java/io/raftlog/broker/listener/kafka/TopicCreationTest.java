@@ -39,8 +39,8 @@ class TopicCreationTest {
     @BeforeEach
     void start() throws NodeStartException {
         KafkaBackend backend = MemoryBackend.of(node, liveness);
-        creation = new TopicCreation(backend.api(), backend.handlers(), backend.leaders());
-        requests = new TopicRequests(backend, creation);
+        creation = backend.creation();
+        requests = new TopicRequests(backend);
     }
 
     @Test
@@ -128,7 +128,7 @@ class TopicCreationTest {
         var request = new CreateTopicsRequestData().setTimeoutMs(timeoutMs);
         request.topics()
                 .add(new CreatableTopic().setName(name).setNumPartitions(2).setReplicationFactor((short) replicas));
-        return requests.createFor(caller, request)
+        return requests.create(caller, request)
                 .thenApply(
                         response -> Errors.forCode(response.topics().find(name).errorCode()));
     }

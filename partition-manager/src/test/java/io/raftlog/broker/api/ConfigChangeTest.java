@@ -1,15 +1,15 @@
-package io.raftlog.broker.listener.kafka;
+package io.raftlog.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftlog.broker.listener.kafka.ConfigChange.Operation;
+import io.raftlog.broker.api.ConfigChange.OpType;
+import io.raftlog.broker.api.ConfigChange.Operation;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.TopicConfigs;
+import io.raftlog.protocol.ErrorCode;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
-import org.apache.kafka.common.errors.InvalidConfigurationException;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,12 +56,15 @@ class ConfigChangeTest {
     @Test
     void invalidOperationsAreRefused() {
         assertThatThrownBy(() -> change(operation(OpType.APPEND, "retention.ms", "6")))
-                .isInstanceOf(InvalidConfigurationException.class);
+                .isInstanceOfSatisfying(
+                        RequestException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.INVALID_CONFIG));
         assertThatThrownBy(() -> change(operation(OpType.SET, "retention.ms", null)))
-                .isInstanceOf(InvalidRequestException.class);
+                .isInstanceOfSatisfying(
+                        RequestException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.INVALID_REQUEST));
         assertThatThrownBy(() -> change(
                         operation(OpType.SET, "retention.ms", "6"), operation(OpType.DELETE, "retention.ms", null)))
-                .isInstanceOf(InvalidRequestException.class);
+                .isInstanceOfSatisfying(
+                        RequestException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.INVALID_REQUEST));
     }
 
     private static Map<String, String> change(Operation... operations) {

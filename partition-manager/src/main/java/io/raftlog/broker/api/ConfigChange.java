@@ -1,5 +1,7 @@
-package io.raftlog.broker.listener.kafka;
+package io.raftlog.broker.api;
 
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -7,40 +9,38 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigDef;
-import org.apache.kafka.common.errors.InvalidConfigurationException;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's change to the settings of one resource. The constructor throws {@link InvalidRequestException} if a key is
+ * A client's change to the settings of one resource. The constructor throws {@link RequestException} if a key is
  * duplicated or has no value.
  *
  * <p>Immutable.
  *
  * @param replacesAll whether all other settings are deleted, as in the non-incremental AlterConfigs
  */
-record ConfigChange(List<Operation> operations, boolean replacesAll) {
-    /** @param value null only for {@code DELETE} */
-    record Operation(OpType type, String key, @Nullable String value) {
-        static Operation of(byte type, String key, @Nullable String value) {
-            OpType known = OpType.forId(type);
-            if (known == null) {
-                throw new InvalidRequestException("unknown operation " + type + " for " + key);
-            }
-            return new Operation(known, key, value);
-        }
+public record ConfigChange(List<Operation> operations, boolean replacesAll) {
+    /** APPEND and SUBTRACT change the elements of a list (KIP-339). */
+    public enum OpType {
+        SET,
+        DELETE,
+        APPEND,
+        SUBTRACT
     }
 
-    ConfigChange {
+    /** @param value null only for {@code DELETE} */
+    public record Operation(
+            OpType type, String key, @Nullable String value) {}
+
+    public ConfigChange {
         operations = List.copyOf(operations);
         Set<String> keys = new HashSet<>();
         for (Operation operation : operations) {
             if (!keys.add(operation.key())) {
-                throw new InvalidRequestException(operation.key() + " is changed twice");
+                throw RequestException.invalid(operation.key() + " is changed twice");
             } else if (operation.value() == null && operation.type() != OpType.DELETE) {
-                throw new InvalidRequestException(operation.key() + " has no value");
+                throw RequestException.invalid(operation.key() + " has no value");
             }
         }
     }
@@ -57,7 +57,7 @@ record ConfigChange(List<Operation> operations, boolean replacesAll) {
      * The configs after the change. The values are not validated.
      *
      * @param set the configs before the change
-     * @throws InvalidConfigurationException if APPEND or SUBTRACT is applied to a config that is not a list
+     * @throws RequestException if APPEND or SUBTRACT is applied to a config that is not a list
      */
     Map<String, String> applyTo(Map<String, String> set, ConfigDef definitions) {
         Map<String, String> after = new HashMap<>(replacesAll ? Map.of() : set);
@@ -91,8 +91,10 @@ record ConfigChange(List<Operation> operations, boolean replacesAll) {
     private static String changedList(Operation operation, @Nullable String set, ConfigDef definitions) {
         ConfigDef.ConfigKey key = definitions.configKeys().get(operation.key());
         if (key == null || key.type != ConfigDef.Type.LIST) {
-            throw new InvalidConfigurationException(
-                    operation.key() + " is not a list, so " + operation.type() + " does not apply (use SET)");
+            throw new RequestException(
+                    ErrorCode.INVALID_CONFIG,
+                    operation.key() + " is not a list, so " + operation.type() + " does not apply",
+                    "use SET");
         }
         String before = set == null ? ConfigDef.convertToString(key.defaultValue, key.type) : set;
         List<String> elements = new ArrayList<>(List.of(before.split(",", -1)));

@@ -1,6 +1,6 @@
-package io.raftlog.broker.listener.kafka;
+package io.raftlog.broker.api;
 
-import io.raftlog.broker.api.MetadataHandler;
+import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.metadata.MetadataImage;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The metadata for the entries of one request, which share one barrier. Barriers are paced, so a request with thousands
- * of entries would otherwise take minutes. Futures fail like {@link MetadataHandler#freshImage}.
+ * of entries would otherwise take minutes. Futures fail like {@link MetadataAccess#freshImage}.
  *
  * <p>Thread-safe.
  */
-final class RequestMetadata {
-    private final MetadataHandler metadata;
+public final class RequestMetadata {
+    private final MetadataAccess metadata;
     private @Nullable CompletableFuture<MetadataImage> barrier;
 
-    RequestMetadata(MetadataHandler metadata) {
+    RequestMetadata(MetadataAccess metadata) {
         this.metadata = metadata;
     }
 
@@ -29,7 +29,7 @@ final class RequestMetadata {
     }
 
     /** Returns the local image if it has what the entry needs, and a fresh image otherwise. */
-    CompletableFuture<MetadataImage> image(Predicate<MetadataImage> sufficient) {
+    public CompletableFuture<MetadataImage> image(Predicate<MetadataImage> sufficient) {
         MetadataImage local = metadata.image();
         return sufficient.test(local) ? CompletableFuture.completedFuture(local) : freshImage();
     }

@@ -1,0 +1,165 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicConfigs;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.AlterTopicRequest;
+import io.raftlog.protocol.v1.ListGroupConfigsResponse;
+import io.raftlog.protocol.v1.SetGroupConfigsRequest;
+import io.raftlog.protocol.v1.SetGroupConfigsResponse;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.config.ConfigDef;
+
+/**
+ * Reads and changes the settings of topics and groups. They are in the metadata, so any node serves these requests. A
+ * change is atomic, and does not overwrite a concurrent change to other keys.
+ *
+ * <p>Thread-safe.
+ */
+public final class ConfigHandler {
+    /** Every name denotes a group with default settings, so nothing else bounds the size of a response. */
+    private static final int MAX_DESCRIBED_GROUPS = 2_000;
+
+    private static final ConfigDef TOPIC_DEFINITIONS = TopicConfigs.definitions();
+
+    private final Api api;
+    private final MetadataAccess metadata;
+    private final TopicHandler topics;
+    private final GroupSettings settings;
+    private final ConfigCapacity capacity;
+
+    /** @param capacity the one that {@code topics} uses too */
+    public ConfigHandler(
+            Api api, MetadataAccess metadata, TopicHandler topics, GroupSettings settings, ConfigCapacity capacity) {
+        this.api = api;
+        this.metadata = metadata;
+        this.topics = topics;
+        this.settings = settings;
+        this.capacity = capacity;
+    }
+
+    /** Finds the topic whose settings a request describes. */
+    public CompletableFuture<RegisteredTopic> topic(String name, RequestMetadata request) {
+        RequestException.throwIfPresent(Names.check("topic name", name));
+        return request.image(local -> local.topic(name).isPresent())
+                .thenApply(image -> metadata.requireTopic(name, image));
+    }
+
+    /**
+     * Changes the settings of a topic. It fails unless the node is ready. The {@link Api} does not require that of the
+     * whole request, so that log levels can be changed on a node that cannot start.
+     */
+    public CompletableFuture<?> alterTopic(
+            Caller caller, String name, ConfigChange change, boolean validateOnly, RequestMetadata request) {
+        RequestException.throwIfPresent(api.admit(caller, Permission.Operation.ALTER_CONFIGS.topic(name)));
+        requireName("topic", name);
+        return request.image(local -> !change.isRelative() && local.topic(name).isPresent())
+                .thenCompose(image -> topics.alter(topicChange(name, change, validateOnly, image), List.of()));
+    }
+
+    private AlterTopicRequest topicChange(String name, ConfigChange change, boolean validateOnly, MetadataImage image) {
+        Optional<RegisteredTopic> topic = image.topic(name);
+        ConfigChange.Delta delta =
+                change.delta(topic.isPresent() ? topic.get().configs() : Map.of(), TOPIC_DEFINITIONS);
+        if (topic.isEmpty()) {
+            // As in Kafka, an invalid name or value is reported before the topic is found to be missing.
+            RequestException.throwIfPresent(Names.check("topic name", name));
+            RequestException.throwIfPresent(TopicConfigs.check(delta.set(), 1));
+        }
+        return AlterTopicRequest.newBuilder()
+                .setName(metadata.requireTopic(name, image).name())
+                .putAllSetConfigs(delta.set())
+                .addAllUnsetConfigs(delta.unset())
+                .setDryRun(validateOnly)
+                .build();
+    }
+
+    /** Refuses a request that describes the settings of too many groups. */
+    public static Optional<Refusal> checkDescribedGroups(long count) {
+        return count > MAX_DESCRIBED_GROUPS
+                ? Optional.of(Refusal.of(
+                        ErrorCode.LIMIT_EXCEEDED,
+                        "describe at most " + MAX_DESCRIBED_GROUPS + " groups in one request"))
+                : Optional.empty();
+    }
+
+    /** The settings that were set for a group, in this node's copy of the metadata. The group need not exist. */
+    public Map<String, String> ofGroup(String groupId) {
+        requireName("group", groupId);
+        return metadata.image().groupConfigs().of(groupId);
+    }
+
+    /** Lists the settings of all groups, including every change acknowledged before this call. */
+    public CompletableFuture<ListGroupConfigsResponse> listGroups() {
+        return metadata.freshImage().thenApply(image -> {
+            var response = ListGroupConfigsResponse.newBuilder();
+            image.groupConfigs()
+                    .byGroup()
+                    .forEach((id, configs) ->
+                            response.addGroupsBuilder().setGroupId(id).putAllConfigs(configs));
+            return response.build();
+        });
+    }
+
+    /** Sets the given settings of a group and keeps its other settings. */
+    public CompletableFuture<SetGroupConfigsResponse> setGroup(SetGroupConfigsRequest request) {
+        String groupId = request.getGroup().getGroupId();
+        RequestException.throwIfPresent(Names.checkId("group id", groupId));
+        return metadata.freshImage()
+                .thenCompose(
+                        image -> alterGroup(image, groupId, request.getGroup().getConfigsMap(), Set.of(), false))
+                .thenApply(done -> SetGroupConfigsResponse.getDefaultInstance());
+    }
+
+    /** Changes the settings of a group, which need not exist. */
+    public CompletableFuture<?> alterGroup(
+            String groupId, ConfigChange change, boolean validateOnly, RequestMetadata request) {
+        return request.freshImage().thenCompose(image -> {
+            if (image.level() < Commands.GROUP_CONFIGS_LEVEL) {
+                throw new RequestException(
+                        ErrorCode.INVALID_REQUEST,
+                        "groups have no settings at this cluster level",
+                        "raftlog cluster upgrade");
+            }
+            ConfigChange.Delta delta = change.delta(image.groupConfigs().of(groupId), GroupSettings.definitions());
+            requireName("group", groupId);
+            return alterGroup(image, groupId, delta.set(), delta.unset(), validateOnly);
+        });
+    }
+
+    private CompletableFuture<?> alterGroup(
+            MetadataImage image, String groupId, Map<String, String> set, Set<String> unset, boolean validateOnly) {
+        Map<String, String> before = image.groupConfigs().of(groupId);
+        Map<String, String> after = new HashMap<>(before);
+        after.keySet().removeAll(unset);
+        after.putAll(set);
+        RequestException.throwIfPresent(settings.check(after));
+        Command change = Commands.alterGroupConfigs(
+                groupId, set, unset, settings.limits().groups());
+        return capacity.admit(
+                metadata.image(),
+                groupId,
+                before,
+                after,
+                () -> validateOnly ? CompletableFuture.completedFuture(image) : metadata.change(change));
+    }
+
+    private static void requireName(String type, String name) {
+        if (name.isEmpty()) {
+            throw RequestException.invalid("the " + type + " has no name");
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package io.raftlog.broker.api;
+
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.broker.transaction.TransactionGate;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.AppendResult.Appended;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.record.CorruptBatchException;
+import io.raftlog.record.RecordBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The produce requests that a connection of a Kafka client starts together. All their batches for a partition are
+ * appended at once, so that they can share one entry of the Raft log.
+ *
+ * <p>Confined to one thread. A round is used once: it ends with {@link #append} or {@link #refuse}.
+ */
+public final class ProduceRound {
+    /** The batches of one request, which all belong to one producer. */
+    public final class Request {
+        private final boolean transactionV2;
+        private final Set<PartitionId> partitions = new HashSet<>();
+        private @Nullable RecordBatch producer;
+
+        private Request(boolean transactionV2) {
+            this.transactionV2 = transactionV2;
+        }
+
+        /** @param batch exactly one batch, which must not change until the future completes */
+        public CompletableFuture<Appended> add(PartitionId id, ByteBuffer batch) {
+            if (transactionalId != null) {
+                partitions.add(id);
+                producer = producer == null ? headerOrNull(batch) : producer;
+            }
+            var append = new Append(batch, transactionV2, new CompletableFuture<>());
+            appends.computeIfAbsent(id, none -> new ArrayList<>()).add(append);
+            return append.result();
+        }
+
+        /** Adds the partitions to the transaction, or verifies that the producer has added them. */
+        private void resolveTransaction(String id) {
+            if (producer != null && transactionV2) {
+                gate.enlist(id, producer.producerId(), producer.producerEpoch(), partitions);
+            } else if (producer != null) {
+                gate.verify(id, producer.producerId(), producer.producerEpoch(), partitions, metadata::freshImage);
+            }
+        }
+    }
+
+    /** Starts rounds. Thread-safe. */
+    public record Factory(ProduceHandler handler, TransactionGate gate, MetadataAccess metadata) {
+        /**
+         * @param transactionalId the id that all requests of the round name; null if they name none
+         * @param order the ordering state of their connection
+         */
+        public ProduceRound start(@Nullable String transactionalId, AppendOrder order) {
+            return new ProduceRound(this, transactionalId, order);
+        }
+    }
+
+    private record Append(ByteBuffer batch, boolean transactionV2, CompletableFuture<Appended> result) {}
+
+    private final ProduceHandler handler;
+    private final TransactionGate gate;
+    private final MetadataAccess metadata;
+    private final @Nullable String transactionalId;
+    private final AppendOrder order;
+    private final List<Request> requests = new ArrayList<>();
+    private final Map<PartitionId, List<Append>> appends = new LinkedHashMap<>();
+
+    private ProduceRound(Factory factory, @Nullable String transactionalId, AppendOrder order) {
+        this.handler = factory.handler();
+        this.gate = factory.gate();
+        this.metadata = factory.metadata();
+        this.transactionalId = transactionalId;
+        this.order = order;
+    }
+
+    /** Returns the header of a batch; null if it is unreadable. */
+    public static @Nullable RecordBatch headerOrNull(ByteBuffer batch) {
+        try {
+            return RecordBatch.of(batch);
+        } catch (CorruptBatchException e) {
+            return null;
+        }
+    }
+
+    /**
+     * Begins the next request.
+     *
+     * @param transactionV2 whether the leader adds its partitions to the producer's transaction, which has an epoch of
+     *     its own (KIP-890, part 2)
+     */
+    public Request request(boolean transactionV2) {
+        var request = new Request(transactionV2);
+        requests.add(request);
+        return request;
+    }
+
+    /** Appends all batches. They succeed or fail independently. */
+    public void append() {
+        appends.forEach(this::appendTo);
+        // The gate acts only on batches that are waiting in it, so this must follow the appends.
+        if (transactionalId != null) {
+            requests.forEach(request -> request.resolveTransaction(transactionalId));
+        }
+    }
+
+    /** Fails all batches, and keeps later ones of the connection from overtaking them. */
+    public void refuse(Refusal refusal) {
+        appends.forEach((id, batches) -> complete(id, batches, handler.refuse(id, buffers(batches), order, refusal)));
+    }
+
+    private void appendTo(PartitionId id, List<Append> batches) {
+        try {
+            complete(
+                    id,
+                    batches,
+                    handler.append(id, Objects.requireNonNullElse(transactionalId, ""), buffers(batches), order));
+        } catch (RuntimeException e) {
+            batches.forEach(append -> append.result().completeExceptionally(e));
+        }
+    }
+
+    private static List<ByteBuffer> buffers(List<Append> batches) {
+        return batches.stream().map(Append::batch).toList();
+    }
+
+    private void complete(PartitionId id, List<Append> batches, List<CompletableFuture<Appended>> results) {
+        for (int i = 0; i < batches.size(); i++) {
+            Append append = batches.get(i);
+            results.get(i)
+                    .exceptionally(failure -> {
+                        throw resumable(id, append, RequestException.unwrap(failure));
+                    })
+                    .whenComplete((appended, failure) -> {
+                        if (failure == null) {
+                            append.result().complete(appended);
+                        } else {
+                            append.result().completeExceptionally(failure);
+                        }
+                    });
+        }
+    }
+
+    /**
+     * Converts UNKNOWN_PRODUCER into a retriable error, and makes the partition accept the retry. Kafka accepts any
+     * sequence number from an unknown producer, and some clients cannot recover from UNKNOWN_PRODUCER_ID.
+     */
+    private RequestException resumable(PartitionId id, Append append, RequestException failure) {
+        if (failure.code() != ErrorCode.UNKNOWN_PRODUCER) {
+            return failure;
+        }
+        String message = failure.refusal().message();
+        RecordBatch batch = RecordBatch.of(append.batch());
+        if (batch.isTransactional() && append.transactionV2()) {
+            // Each transaction has its own epoch, and must start at sequence 0.
+            return new RequestException(ErrorCode.OUT_OF_ORDER_SEQUENCE, message, "");
+        }
+        handler.allowResumption(id, batch.producerId());
+        return new RequestException(ErrorCode.BUSY, message + "; a retry of its oldest batch will be accepted", "");
+    }
+}
