@@ -88,6 +88,7 @@ record Storage(
                 }))
                 .wake();
         node.measure(HeapShare.PRODUCERS, state::producerBytes);
+        node.measure(HeapShare.ABORTED_TRANSACTIONS, state::abortedBytes);
         node.measure(HeapShare.SEGMENTS, () -> ReplicaStateLimits.segmentBytes(replicas));
         return new Storage(directory, generation, halts, halting.apply(halts.notes()), space, replicas, state);
     }

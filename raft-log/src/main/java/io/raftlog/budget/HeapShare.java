@@ -11,7 +11,7 @@ import java.util.Locale;
  */
 public enum HeapShare {
     /** Free regions for the garbage collector. It also has the next three shares, except for moments. */
-    HEADROOM(8, 15),
+    HEADROOM(4, 15),
     /** The overdraft of {@link #REQUESTS}. */
     LARGEST_REQUEST(32, 0),
     /** The overdraft of {@link #PEER_FRAMES}. */
@@ -41,8 +41,10 @@ public enum HeapShare {
 
     /** The objects of replicas, and the entries of their Raft logs. */
     REPLICAS(63, 13),
-    /** The objects of segments, and their indexes. */
-    SEGMENTS(4, 5),
+    /** The objects of segments, and their offset and time indexes. */
+    SEGMENTS(4, 3.5),
+    /** The indexes of aborted transactions. */
+    ABORTED_TRANSACTIONS(4, 1.5),
     PRODUCERS(13, 6),
     /** Consumer groups and their members. */
     GROUPS(22, 7),

@@ -29,9 +29,4 @@ public record AbortedTransaction(long producerId, long firstOffset, long lastOff
                 .map(marker -> new AbortedTransaction(
                         batch.producerId(), marker.firstOffset(), batch.baseOffset(), marker.lastStableOffset()));
     }
-
-    /** Whether the offsets from this transaction's first record to its marker overlap the range {@code [from, to)}. */
-    boolean overlaps(long from, long to) {
-        return lastOffset >= from && firstOffset < to;
-    }
 }

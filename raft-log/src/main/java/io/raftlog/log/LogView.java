@@ -68,7 +68,7 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
     /** Whether the segment of this offset, or a later one, has the marker of an aborted transaction. */
     boolean mayHaveAbortedFrom(long offset) {
         for (int i = indexOf(offset); i < segments.size(); i++) {
-            if (segments.get(i).abortedCount() > 0) {
+            if (!segments.get(i).indexes().transactions().isEmpty()) {
                 return true;
             }
         }

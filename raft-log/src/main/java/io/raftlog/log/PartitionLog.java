@@ -101,15 +101,17 @@ public final class PartitionLog implements Closeable {
         return view.segments().size();
     }
 
-    /** The number of aborted transactions whose markers are in the log. */
-    public int abortedCount() {
-        return view.segments().stream().mapToInt(Segment::abortedCount).sum();
+    /** The heap of the indexes of aborted transactions, in bytes. */
+    public long abortedBytes() {
+        return view.segments().stream()
+                .mapToLong(segment -> segment.indexes().transactions().heapBytes())
+                .sum();
     }
 
-    /** The heap of all indexes, in bytes. */
+    /** The heap of the offset and time indexes, in bytes. */
     public long indexBytes() {
         return view.segments().stream()
-                .mapToLong(segment -> segment.indexes().heapBytes())
+                .mapToLong(segment -> segment.indexes().sparseBytes())
                 .sum();
     }
 

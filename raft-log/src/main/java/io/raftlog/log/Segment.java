@@ -59,10 +59,6 @@ public final class Segment {
         return file;
     }
 
-    int abortedCount() {
-        return indexes.abortedCount();
-    }
-
     SegmentIndexes indexes() {
         return indexes;
     }
@@ -156,7 +152,7 @@ public final class Segment {
 
     /** See {@link TransactionIndex#overlapping}. The caller need not {@link #retain} the segment. */
     boolean abortedIn(long from, long to, Consumer<AbortedTransaction> found) {
-        return indexes.abortedIn(from, to, found);
+        return indexes.transactions().overlapping(from, to, found);
     }
 
     /**
@@ -320,7 +316,7 @@ public final class Segment {
             cursor.requireCrc();
             Optional.ofNullable(cursor.span().aborted()).ifPresent(markers::add);
         }
-        int differsAt = indexes.abortedBelow(cursor.nextOffset()).mismatch(markers.toBytesBelow(cursor.nextOffset()));
+        long differsAt = indexes.transactions().mismatchBelow(cursor.nextOffset(), markers);
         if (differsAt >= 0) {
             throw new CorruptLogException(
                     files.transactionIndex(),

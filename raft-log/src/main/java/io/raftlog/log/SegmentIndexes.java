@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /**
  * A segment's indexes. They are kept in memory; the files are written when the segment is sealed or closed and, up to
@@ -87,13 +86,21 @@ public final class SegmentIndexes {
                 .flatMap(bytes -> TimeIndex.parse(files.baseOffset(), bytes, nextOffset));
         Optional<TransactionIndex> transactions =
                 present.contains(String.valueOf(files.transactionIndex().getFileName()))
-                        ? content(disk, files.transactionIndex(), logBytes)
-                                .flatMap(bytes -> TransactionIndex.parse(files.baseOffset(), bytes, nextOffset))
+                        ? readTransactions(disk, files, logBytes, nextOffset)
                         : Optional.of(new TransactionIndex());
         if (offsets.isEmpty() || times.isEmpty() || transactions.isEmpty()) {
             return Optional.empty();
         }
         return Optional.of(new SegmentIndexes(offsets.get(), times.get(), transactions.get(), intervalBytes));
+    }
+
+    private static Optional<TransactionIndex> readTransactions(
+            Disk disk, SegmentFiles files, long logBytes, long nextOffset) throws IOException {
+        try (DiskFile file = disk.open(files.transactionIndex())) {
+            return file.size() > logBytes
+                    ? Optional.empty()
+                    : TransactionIndex.read(file, files.baseOffset(), nextOffset);
+        }
     }
 
     /**
@@ -136,18 +143,8 @@ public final class SegmentIndexes {
         }
     }
 
-    /** See {@link TransactionIndex#overlapping}. */
-    boolean abortedIn(long from, long to, Consumer<AbortedTransaction> found) {
-        return transactions.overlapping(from, to, found);
-    }
-
-    int abortedCount() {
-        return transactions.size();
-    }
-
-    /** See {@link TransactionIndex#toBytesBelow}. */
-    ByteBuffer abortedBelow(long offset) {
-        return transactions.toBytesBelow(offset);
+    TransactionIndex transactions() {
+        return transactions;
     }
 
     /** Returns the file position from which to scan for the batch that contains {@code offset}. */
@@ -161,10 +158,6 @@ public final class SegmentIndexes {
      */
     int floorPosition(long endOffset, int endPosition) {
         return Math.min(offsets.floorPosition(endOffset), offsets.lastPositionBefore(endPosition));
-    }
-
-    long heapBytes() {
-        return sparseBytes() + transactions.heapBytes();
     }
 
     /** The heap of the offset index and the time index. */
@@ -252,28 +245,32 @@ public final class SegmentIndexes {
 
     private void write(Disk disk, SegmentFiles files, ByteBuffer offsetEntries, ByteBuffer timeEntries)
             throws IOException {
-        write(disk, files.offsetIndex(), offsetEntries);
+        write(disk, files.offsetIndex(), file -> file.write(List.of(offsetEntries), 0));
         if (downsampled) {
             // A crash must not leave the old offset index with a time index that no longer covers its entries.
             disk.syncDirectory(files.directory());
             downsampled = false;
         }
-        write(disk, files.timeIndex(), timeEntries);
+        write(disk, files.timeIndex(), file -> file.write(List.of(timeEntries), 0));
     }
 
     private void saveTransactionsBelow(long offset, Disk disk, SegmentFiles files) throws IOException {
         if (transactionsSaved || !transactions.isEmpty()) {
             transactionsSaved = true;
-            write(disk, files.transactionIndex(), transactions.toBytesBelow(offset));
+            write(disk, files.transactionIndex(), file -> transactions.writeBelow(offset, file));
             disk.syncDirectory(files.directory());
         }
     }
 
-    private static void write(Disk disk, Path path, ByteBuffer content) throws IOException {
+    private interface Content {
+        void writeTo(DiskFile file) throws IOException;
+    }
+
+    private static void write(Disk disk, Path path, Content content) throws IOException {
         Path temporary = Disk.temporary(path);
         disk.delete(temporary);
         try (DiskFile file = disk.create(temporary)) {
-            file.write(List.of(content), 0);
+            content.writeTo(file);
             file.force();
         }
         disk.rename(temporary, path);

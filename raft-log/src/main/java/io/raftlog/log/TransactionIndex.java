@@ -1,12 +1,19 @@
 package io.raftlog.log;
 
+import io.raftlog.log.disk.DiskFile;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
  * The aborted transactions whose markers are in a segment, in the order of the markers.
+ *
+ * <p>In the heap an entry is four varints, which usually take 4 to 10 bytes together. Its marker's offset and its
+ * producer id are differences from the previous entry, except in the first entry of a block. The file has Kafka's
+ * layout, and is read and written in chunks.
  *
  * <p>Safe for a single writer and concurrent readers.
  */
@@ -14,20 +21,29 @@ final class TransactionIndex {
     static final int ENTRY_BYTES = Short.BYTES + 4 * Long.BYTES;
 
     private static final short VERSION = 0;
-    private static final long HEAP_PER_ENTRY = 52;
-    private static final AbortedTransaction[] NONE = {};
+    private static final int BLOCK_ENTRIES = 64;
+    private static final int CHUNK_BYTES = 2_048 * ENTRY_BYTES;
+    private static final int MAX_PACKED_BYTES = 4 * 10;
+    private static final Entries NONE = new Entries(new byte[0], 0, new int[0], 0, 0, 0);
 
-    // Readers must read count before the array, which guarantees that the array has at least count entries.
-    private volatile AbortedTransaction[] aborted = NONE;
-    private volatile int count;
+    private volatile Entries entries = NONE;
 
-    /** Parses an index file; empty if its markers do not ascend within the segment. */
-    static Optional<TransactionIndex> parse(long baseOffset, ByteBuffer bytes, long nextOffset) {
-        if (bytes.remaining() % ENTRY_BYTES != 0) {
+    /** Reads an index file; empty if its markers do not ascend within the segment. */
+    static Optional<TransactionIndex> read(DiskFile file, long baseOffset, long nextOffset) throws IOException {
+        long size = file.size();
+        if (size % ENTRY_BYTES != 0) {
             return Optional.empty();
         }
         TransactionIndex index = new TransactionIndex();
-        for (long last = baseOffset - 1; bytes.hasRemaining(); ) {
+        ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(size, CHUNK_BYTES));
+        for (long position = 0, last = baseOffset - 1; position < size; position += ENTRY_BYTES) {
+            if (position % CHUNK_BYTES == 0) {
+                file.read(bytes.clear(), position);
+                bytes.flip();
+            }
+            if (bytes.remaining() < ENTRY_BYTES) {
+                return Optional.empty();
+            }
             short version = bytes.getShort();
             long producerId = bytes.getLong();
             long firstOffset = bytes.getLong();
@@ -47,23 +63,48 @@ final class TransactionIndex {
         return Optional.of(index);
     }
 
-    int size() {
-        return count;
+    /** Writes the entries whose markers are below an offset to an empty file. */
+    void writeBelow(long offset, DiskFile file) throws IOException {
+        Entries all = entries;
+        ByteBuffer bytes = ByteBuffer.allocate((int) Math.min((long) all.count * ENTRY_BYTES, CHUNK_BYTES));
+        long position = 0;
+        for (Cursor entry = new Cursor(all, 0); entry.nextBelow(offset); ) {
+            if (!bytes.hasRemaining()) {
+                file.write(List.of(bytes.flip()), position);
+                position += CHUNK_BYTES;
+                bytes.clear();
+            }
+            bytes.putShort(VERSION)
+                    .putLong(entry.producerId)
+                    .putLong(entry.firstOffset)
+                    .putLong(entry.lastOffset)
+                    .putLong(entry.lastStableOffset);
+        }
+        file.write(List.of(bytes.flip()), position);
+    }
+
+    /** The file position of the first entry below an offset in which two indexes differ; -1 if there is none. */
+    long mismatchBelow(long offset, TransactionIndex other) {
+        Cursor ours = new Cursor(entries, 0);
+        Cursor theirs = new Cursor(other.entries, 0);
+        for (long position = 0; ; position += ENTRY_BYTES) {
+            boolean found = ours.nextBelow(offset);
+            if (found != theirs.nextBelow(offset)
+                    || (found && !ours.transaction().equals(theirs.transaction()))) {
+                return position;
+            }
+            if (!found) {
+                return -1;
+            }
+        }
     }
 
     boolean isEmpty() {
-        return count == 0;
+        return entries.count == 0;
     }
 
     void add(AbortedTransaction transaction) {
-        int at = count;
-        AbortedTransaction[] entries = aborted;
-        if (at == entries.length) {
-            entries = Arrays.copyOf(entries, Math.max(4, at + at / 2));
-        }
-        entries[at] = transaction;
-        aborted = entries;
-        count = at + 1;
+        entries = entries.with(transaction);
     }
 
     /**
@@ -72,55 +113,147 @@ final class TransactionIndex {
      * @return true if later segments need not be searched
      */
     boolean overlapping(long from, long to, Consumer<AbortedTransaction> found) {
-        int entries = count;
-        AbortedTransaction[] all = aborted;
-        for (int i = firstEndingAt(from, all, entries); i < entries; i++) {
-            if (all[i].overlaps(from, to)) {
-                found.accept(all[i]);
-            }
-            if (all[i].lastStableOffset() >= to) {
-                return true;
+        for (Cursor entry = entries.before(from); entry.next(); ) {
+            if (entry.lastOffset >= from) {
+                if (entry.firstOffset < to) {
+                    found.accept(entry.transaction());
+                }
+                if (entry.lastStableOffset >= to) {
+                    return true;
+                }
             }
         }
         return false;
     }
 
     long heapBytes() {
-        return HEAP_PER_ENTRY * count;
-    }
-
-    private static int firstEndingAt(long offset, AbortedTransaction[] all, int entries) {
-        int low = 0;
-        int high = entries;
-        while (low < high) {
-            int middle = (low + high) >>> 1;
-            if (all[middle].lastOffset() < offset) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return low;
+        Entries all = entries;
+        return all.bytes.length + (long) Integer.BYTES * all.blocks.length;
     }
 
     /** Removes the transactions whose markers are at or beyond an offset. */
     void truncateTo(long offset) {
-        count = firstEndingAt(offset, aborted, count);
+        Entries all = entries;
+        if (all.count > 0 && all.lastOffset >= offset) {
+            // The remaining entries are copied, because readers may still use the arrays.
+            Entries kept = NONE;
+            for (Cursor entry = new Cursor(all, 0); entry.nextBelow(offset); ) {
+                kept = kept.with(entry.transaction());
+            }
+            entries = kept;
+        }
     }
 
-    /** The content of the index file, without markers at or beyond an offset. */
-    ByteBuffer toBytesBelow(long offset) {
-        int entries = count;
-        AbortedTransaction[] all = aborted;
-        int kept = firstEndingAt(offset, all, entries);
-        ByteBuffer bytes = ByteBuffer.allocate(kept * ENTRY_BYTES);
-        for (int i = 0; i < kept; i++) {
-            bytes.putShort(VERSION)
-                    .putLong(all[i].producerId())
-                    .putLong(all[i].firstOffset())
-                    .putLong(all[i].lastOffset())
-                    .putLong(all[i].lastStableOffset());
+    /** A snapshot of the entries. A later snapshot may share the arrays, and writes only beyond this one's part. */
+    private static final class Entries {
+        private final byte[] bytes;
+        private final int length;
+        /** The position of each block in {@link #bytes}. */
+        private final int[] blocks;
+
+        private final int count;
+        // The values of the last entry.
+        private final long lastOffset;
+        private final long producerId;
+
+        Entries(byte[] bytes, int length, int[] blocks, int count, long lastOffset, long producerId) {
+            this.bytes = bytes;
+            this.length = length;
+            this.blocks = blocks;
+            this.count = count;
+            this.lastOffset = lastOffset;
+            this.producerId = producerId;
         }
-        return bytes.flip();
+
+        Entries with(AbortedTransaction added) {
+            byte[] target = bytes.length - length < MAX_PACKED_BYTES
+                    ? Arrays.copyOf(bytes, length + length / 8 + MAX_PACKED_BYTES)
+                    : bytes;
+            int block = count / BLOCK_ENTRIES;
+            int[] starts = block == blocks.length ? Arrays.copyOf(blocks, block + block / 8 + 1) : blocks;
+            boolean first = count % BLOCK_ENTRIES == 0;
+            if (first) {
+                starts[block] = length;
+            }
+            int end = write(target, length, added.lastOffset() - (first ? 0 : lastOffset));
+            end = write(target, end, added.producerId() - (first ? 0 : producerId));
+            end = write(target, end, added.lastOffset() - added.firstOffset());
+            end = write(target, end, added.lastOffset() - added.lastStableOffset());
+            return new Entries(target, end, starts, count + 1, added.lastOffset(), added.producerId());
+        }
+
+        /** Writes a zig-zag varint, and returns the position after it. */
+        private static int write(byte[] target, int position, long value) {
+            long raw = (value << 1) ^ (value >> 63);
+            int at = position;
+            for (; (raw & ~0x7FL) != 0; raw >>>= 7) {
+                target[at++] = (byte) (raw | 0x80);
+            }
+            target[at] = (byte) raw;
+            return at + 1;
+        }
+
+        /** A cursor before the last block that begins below an offset, or before the first block. */
+        Cursor before(long offset) {
+            int low = 0;
+            int high = (count - 1) / BLOCK_ENTRIES;
+            while (low < high) {
+                int middle = (low + high + 1) >>> 1;
+                if (new Cursor(this, middle).nextBelow(offset)) {
+                    low = middle;
+                } else {
+                    high = middle - 1;
+                }
+            }
+            return new Cursor(this, low);
+        }
+    }
+
+    /** Decodes the entries from the start of a block on. */
+    private static final class Cursor {
+        private final Entries entries;
+        private int index;
+        private int position;
+        private long producerId;
+        private long firstOffset;
+        private long lastOffset;
+        private long lastStableOffset;
+
+        Cursor(Entries entries, int block) {
+            this.entries = entries;
+            this.index = block * BLOCK_ENTRIES;
+            this.position = block == 0 ? 0 : entries.blocks[block];
+        }
+
+        boolean next() {
+            if (index == entries.count) {
+                return false;
+            }
+            boolean first = index++ % BLOCK_ENTRIES == 0;
+            lastOffset = read() + (first ? 0 : lastOffset);
+            producerId = read() + (first ? 0 : producerId);
+            firstOffset = lastOffset - read();
+            lastStableOffset = lastOffset - read();
+            return true;
+        }
+
+        boolean nextBelow(long offset) {
+            return next() && lastOffset < offset;
+        }
+
+        AbortedTransaction transaction() {
+            return new AbortedTransaction(producerId, firstOffset, lastOffset, lastStableOffset);
+        }
+
+        private long read() {
+            long raw = 0;
+            for (int shift = 0; ; shift += 7) {
+                byte next = entries.bytes[position++];
+                raw |= (next & 0x7FL) << shift;
+                if (next >= 0) {
+                    return (raw >>> 1) ^ -(raw & 1);
+                }
+            }
+        }
     }
 }

@@ -457,14 +457,14 @@ public final class PartitionReplica implements LocalPartition {
         return machine.log().segmentCount();
     }
 
-    /** The heap of the log's indexes, in bytes. */
+    /** The heap of the log's offset and time indexes, in bytes. */
     public long indexBytes() {
         return machine.log().indexBytes();
     }
 
-    /** The number of aborted transactions whose markers this replica stores. */
-    public int abortedCount() {
-        return machine.log().abortedCount();
+    /** The heap of the log's indexes of aborted transactions, in bytes. */
+    public int abortedBytes() {
+        return (int) Math.min(Integer.MAX_VALUE, machine.log().abortedBytes());
     }
 
     /** Whether this replica has state for the producer. */

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Divides the heap for producers and for segments among the replicas of this node. A batch of 70 bytes can add either,
- * so a fixed limit for each partition is not enough.
+ * Divides the heap for producers, aborted transactions and segments among the replicas of this node. A batch of 70
+ * bytes can add any of them, so a fixed limit for each partition is not enough.
  *
  * <p>Only a leader can refuse a producer, but its followers store that producer too. So each node announces its limit
  * in its heartbeats, and leaders apply the lowest.
@@ -38,9 +38,6 @@ public final class ReplicaStateLimits {
     /** The heap of a segment without its index entries. */
     private static final long SEGMENT_BYTES = 512;
 
-    /** The index of aborted transactions takes 52 bytes for each, so they may take about a tenth of the heap. */
-    private static final long HEAP_PER_ABORTED_TRANSACTION = 512;
-
     private static final Refusal FULL_ELSEWHERE = new Refusal(
             ErrorCode.LIMIT_EXCEEDED,
             "a partition of the transaction is at its limit of producers or of aborted transactions",
@@ -54,6 +51,7 @@ public final class ReplicaStateLimits {
     private volatile int ownProducerLimit = UNLIMITED;
     private volatile int producerLimit;
     private volatile long producerBytes;
+    private volatile long abortedBytes;
     private volatile int abortedLimit = UNLIMITED;
     private volatile Set<PartitionId> fullPartitions = Set.of();
 
@@ -92,6 +90,10 @@ public final class ReplicaStateLimits {
         return producerBytes;
     }
 
+    public long abortedBytes() {
+        return abortedBytes;
+    }
+
     public static long segmentBytes(OpenReplicas replicas) {
         return replicas.replicas().stream()
                 .mapToLong(replica -> SEGMENT_BYTES * replica.segmentCount() + replica.indexBytes())
@@ -112,10 +114,13 @@ public final class ReplicaStateLimits {
         if (replica == null) {
             return isFullElsewhere.test(partition) ? Optional.of(FULL_ELSEWHERE) : Optional.empty();
         }
-        return transactionRefusal(replica.hasProducer(producerId) ? 0 : replica.producerCount(), replica::abortedCount);
+        return transactionRefusal(replica.hasProducer(producerId) ? 0 : replica.producerCount(), replica::abortedBytes);
     }
 
-    /** @param producers the partition's producers; 0 if the transaction's producer is among them */
+    /**
+     * @param producers the partition's producers; 0 if the transaction's producer is among them
+     * @param aborted the heap of the partition's aborted transactions, in bytes
+     */
     Optional<Refusal> transactionRefusal(int producers, IntSupplier aborted) {
         if (producers >= producerLimit) {
             return Optional.of(new Refusal(
@@ -128,7 +133,7 @@ public final class ReplicaStateLimits {
             return Optional.of(new Refusal(
                     ErrorCode.LIMIT_EXCEEDED,
                     "a partition of the transaction has " + aborted.getAsInt()
-                            + " aborted transactions, the limit for this node's heap",
+                            + " bytes of aborted transactions, the limit for this node's heap",
                     "delete old records with raftlog topic trim, or raise the heap on every node"));
         }
         return Optional.empty();
@@ -147,9 +152,9 @@ public final class ReplicaStateLimits {
         Collection<PartitionReplica> replicas = open.replicas();
         boolean scarce = countProducers(
                 replicas.stream().mapToInt(PartitionReplica::producerCount).toArray());
-        countAborted(replicas.stream().mapToInt(PartitionReplica::abortedCount).toArray());
+        countAborted(replicas.stream().mapToInt(PartitionReplica::abortedBytes).toArray());
         fullPartitions = replicas.stream()
-                .filter(replica -> isFull(replica.producerCount(), replica::abortedCount))
+                .filter(replica -> isFull(replica.producerCount(), replica::abortedBytes))
                 .map(PartitionReplica::id)
                 .collect(Collectors.toUnmodifiableSet());
         // The other half of the share is for the indexes.
@@ -167,8 +172,9 @@ public final class ReplicaStateLimits {
         return INTERVAL;
     }
 
-    void countAborted(int[] counts) {
-        abortedLimit = fairLimit(counts, heap / HEAP_PER_ABORTED_TRANSACTION);
+    void countAborted(int[] bytes) {
+        abortedBytes = Arrays.stream(bytes).asLongStream().sum();
+        abortedLimit = fairLimit(bytes, HeapShare.ABORTED_TRANSACTIONS.bytes(heap));
     }
 
     /** Returns whether idle producers should expire early. That starts before any partition reaches its limit. */

@@ -64,14 +64,15 @@ class ReplicaStateLimitsTest {
     @Test
     void onlyAPartitionWithTooManyProducersOrAbortedTransactionsRefusesTransactions() {
         ReplicaStateLimits node = node(HeapShare.MIN_HEAP);
+        int share = (int) HeapShare.ABORTED_TRANSACTIONS.bytes(HeapShare.MIN_HEAP);
 
-        node.countAborted(new int[] {300_000, 10});
-        assertThat(node.transactionRefusal(MAX_PER_PARTITION - 1, () -> 300_000))
+        node.countAborted(new int[] {share / 3, 10});
+        assertThat(node.transactionRefusal(MAX_PER_PARTITION - 1, () -> share / 3))
                 .isEmpty();
         assertThat(node.transactionRefusal(MAX_PER_PARTITION, () -> 0)).isPresent();
 
-        node.countAborted(new int[] {800_000, 10});
-        assertThat(node.transactionRefusal(0, () -> 800_000)).isPresent();
+        node.countAborted(new int[] {share, 10});
+        assertThat(node.transactionRefusal(0, () -> share)).isPresent();
         assertThat(node.transactionRefusal(0, () -> 10)).isEmpty();
     }
 
