@@ -275,13 +275,9 @@ public final class PartitionLog implements Closeable {
         });
     }
 
-    /**
-     * Returns the aborted transactions that have records below {@code offset}, which must not exceed the last stable
-     * offset.
-     */
-    public List<AbortedTransaction> abortedBelow(long offset) {
-        LogView current = view;
-        return current.abortedIn(current.startOffset(), offset);
+    /** Returns the aborted transactions that overlap a range of offsets below the last stable offset. */
+    public List<AbortedTransaction> abortedIn(long from, long to) {
+        return view.abortedIn(from, to);
     }
 
     /** A snapshot of the log for compaction. The log may change afterwards. */

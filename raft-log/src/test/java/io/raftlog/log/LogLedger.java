@@ -166,7 +166,7 @@ final class LogLedger {
                 .toList();
         byte[] found = PartitionLogTest.readAll(opened);
         assertThat(found).as("content, %s", where).isEqualTo(Batches.bytesOf(expected));
-        assertThat(opened.abortedBelow(end))
+        assertThat(opened.abortedIn(0, end))
                 .as("aborted transactions, %s", where)
                 .isEqualTo(expected.stream()
                         .map(batch -> batch.span().aborted())

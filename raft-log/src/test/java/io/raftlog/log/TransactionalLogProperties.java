@@ -10,6 +10,7 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.CrashStates;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.SimulatedDisk;
+import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
@@ -75,17 +76,17 @@ class TransactionalLogProperties {
     @Property(tries = 150)
     void aDamagedIndexOfAbortedTransactionsIsRebuiltOrFoundByAScrub(@ForAll long seed) throws IOException {
         Scenario scenario = new Scenario(new Random(seed));
-        while (scenario.log.abortedBelow(scenario.lastStableOffset()).size() < 3) {
+        while (scenario.log.abortedIn(0, scenario.lastStableOffset()).size() < 3) {
             scenario.step();
         }
         scenario.endAll();
         long end = scenario.log.endOffset();
-        List<AbortedTransaction> aborted = scenario.log.abortedBelow(end);
+        List<AbortedTransaction> aborted = scenario.log.abortedIn(0, end);
         scenario.log.close();
         Path damaged = scenario.damageIndex();
         scenario.log = PartitionLog.open(DIRECTORY, SETTINGS, scenario.disk, new CheckpointedExtent(0, end));
 
-        if (scenario.log.abortedBelow(end).equals(aborted)) {
+        if (scenario.log.abortedIn(0, end).equals(aborted)) {
             scenario.crash(end);
             scenario.check();
         } else {
@@ -93,6 +94,20 @@ class TransactionalLogProperties {
                     .isInstanceOf(CorruptLogException.class)
                     .hasMessageContaining(damaged.toString());
         }
+    }
+
+    @Property(tries = 3)
+    void compactionKnowsTheAbortedTransactionsOfALogOfManyThousandOffsets(@ForAll long seed) throws IOException {
+        Random random = new Random(seed);
+        Scenario scenario = new Scenario(random);
+        while (scenario.log.endOffset() < 20_000) {
+            scenario.step();
+            long end = scenario.log.endOffset();
+            scenario.write(EmptyBatch.spanning(end, end + random.nextInt(1, 400), 1), null);
+        }
+        scenario.endAll();
+        scenario.compactAll();
+        scenario.check();
     }
 
     /** A batch in the model of the log. */
@@ -334,7 +349,7 @@ class TransactionalLogProperties {
         void assertMarkersHaveRecords() throws IOException {
             Set<Long> withRecords = new HashSet<>();
             long start = log.startOffset();
-            List<AbortedTransaction> aborted = log.abortedBelow(log.endOffset());
+            List<AbortedTransaction> aborted = log.abortedIn(0, log.endOffset());
             assertThat(aborted).as("aborted from offset %d on", start).isEmpty();
             for (RecordBatch batch : KeyedLog.batches(log)) {
                 if (batch.isControl()) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param keysEnd the offset at which the first pass stopped reading keys; all records from there on are kept
  * @param deleteHorizonMs the time until which tombstones are kept if this run is the first to read them
  */
-record CompactionRule(KeyOffsets keys, AbortedRecords aborted, long keysEnd, long nowMs, long deleteHorizonMs) {
+record CompactionRule(KeyOffsets keys, AbortedWindow aborted, long keysEnd, long nowMs, long deleteHorizonMs) {
     /**
      * @param producers the producers whose transaction is open at this point of the log and still has records; this
      *     method updates the set for the next batch

@@ -16,7 +16,7 @@ import java.util.List;
  *
  * <p>Confined to one thread.
  */
-record KeyReader(KeyOffsets keys, AbortedRecords aborted, BatchReader batches) {
+record KeyReader(KeyOffsets keys, AbortedWindow aborted, BatchReader batches) {
     private static final long ALL = -1;
 
     /**

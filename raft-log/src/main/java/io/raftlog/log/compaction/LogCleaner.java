@@ -56,7 +56,7 @@ public final class LogCleaner {
         List<SealedSegment> segments = SealedSegment.upTo(endOffset, log.view());
         keys.clear();
         BatchReader batches = cursor -> read(log, cursor);
-        AbortedRecords aborted = new AbortedRecords(log.abortedBelow(endOffset));
+        AbortedWindow aborted = new AbortedWindow(log, endOffset);
         long keysEnd = new KeyReader(keys, aborted, batches)
                 .read(segments, Math.max(before.firstDirtyOffset(), log.startOffset()));
         SegmentCleaning cleaning = new SegmentCleaning(
