@@ -171,6 +171,7 @@ public final class Node implements AutoCloseable {
                 storage.replicas(),
                 context.clock(),
                 context.tasks(),
+                context.threads().bulk(),
                 consensus.reports()::report));
         storage.state().watchPeers(consensus.liveness()::producerLimit);
         measureBudgets(context, consensus, coordinator);

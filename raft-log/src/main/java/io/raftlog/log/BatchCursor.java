@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Iterates over the batches of a segment file. It reads only headers, through a small read buffer (the window), unless
  * {@link #batch} is called.
  *
- * <p>Confined to one thread.
+ * <p>Used by one thread at a time.
  */
 public final class BatchCursor {
     /** The size of the read buffer when only a few batch headers are read. */
@@ -151,6 +151,13 @@ public final class BatchCursor {
         if (!batch().crcMatches()) {
             throw new CorruptLogException(
                     path, position, "the batch at offset " + header().baseOffset() + " has a wrong CRC");
+        }
+    }
+
+    /** Frees the read buffer if it has grown beyond the size of an ordinary batch. */
+    public void releaseLargeBatch() {
+        if (window.capacity() > RecordBatch.DEFAULT_MAX_BYTES) {
+            window = ByteBuffer.allocate(SCAN_WINDOW_BYTES).limit(0);
         }
     }
 

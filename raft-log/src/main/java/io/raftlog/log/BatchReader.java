@@ -4,7 +4,11 @@ import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 
 /** Reads the cursor's current batch for the cleaner: waits for the I/O throttle and checks the CRC. */
-@FunctionalInterface
 public interface BatchReader {
-    RecordBatch read(BatchCursor cursor) throws IOException;
+    /** An operation on a batch. It may run on another thread, and its result must not refer to the batch. */
+    interface Work<T> {
+        T on(RecordBatch batch) throws IOException;
+    }
+
+    <T> T read(BatchCursor cursor, Work<T> work) throws IOException;
 }

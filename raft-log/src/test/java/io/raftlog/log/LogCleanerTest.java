@@ -271,6 +271,27 @@ class LogCleanerTest {
         assertThat(disk.list(directory)).noneMatch(name -> name.endsWith(".cleaned"));
     }
 
+    @Test
+    void onlyLargeBatchesOccupyABulkThreadAndNeverWhileTheThrottleWaits() throws IOException {
+        PartitionLog log = PartitionLog.open(directory, new LogSettings(8 << 20, 100), disk);
+        put(log, "a", "old");
+        put(log, "a", "x".repeat(RecordBatch.DEFAULT_MAX_BYTES));
+        put(log, "b", "small");
+        log.roll();
+        int[] started = {0};
+        int[] ended = {0};
+        LogCleaner sharing = new LogCleaner(10_000, bytes -> started[0] == ended[0], task -> {
+            started[0]++;
+            task.run();
+            ended[0]++;
+        });
+
+        sharing.clean(log, 3, 0, 0);
+
+        assertThat(ended[0]).as("one task in each pass").isEqualTo(2);
+        assertThat(KeyedLog.entries(log)).extracting(Entry::offset).containsExactly(1L, 2L);
+    }
+
     private PartitionLog open() throws IOException {
         return PartitionLog.open(directory, SETTINGS, disk);
     }

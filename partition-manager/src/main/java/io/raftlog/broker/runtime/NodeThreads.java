@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * @param commits runs commit callbacks; a separate pool, so that requests do not delay acknowledgements
  * @param codecs validates compressed batches; a separate pool, so that decompression does not delay other requests
  * @param bulk runs work that may cost far more than the size of its request suggests: batches that expand much or are slow
- *     to compress, searches by time, and requests with long lists
+ *     to compress, searches by time, the compaction of large batches, and requests with long lists
  * @param alarms runs timeout actions, which must not block
  */
 public record NodeThreads(

@@ -14,6 +14,7 @@ import io.raftlog.partition.LogMaintainer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -48,6 +49,7 @@ public final class LogMaintenance implements AutoCloseable {
 
     /**
      * @param clock determines the age of records
+     * @param bulk compacts large batches
      * @param reports receives the rebuild requests for damaged replicas
      */
     public LogMaintenance(
@@ -56,6 +58,7 @@ public final class LogMaintenance implements AutoCloseable {
             OpenReplicas replicas,
             InstantSource clock,
             PeriodicTasks tasks,
+            Executor bulk,
             Consumer<Command> reports) {
         NodeConfig.Maintenance settings = config.maintenance();
         this.replicas = replicas;
@@ -64,7 +67,7 @@ public final class LogMaintenance implements AutoCloseable {
         this.retentionTask = tasks.create("retention", () -> retain(images.latest()));
         CompactionScheduler compactions = new CompactionScheduler(
                 replicas::maintainer,
-                () -> new LogCleaner(COMPACTION_MEMORY_BYTES, new Throttle(settings.compactionBytesPerSecond())),
+                () -> new LogCleaner(COMPACTION_MEMORY_BYTES, new Throttle(settings.compactionBytesPerSecond()), bulk),
                 settings.compactionInterval(),
                 clock);
         this.compactionTask = tasks.create("compaction", () -> compactions.run(images.latest()));

@@ -19,7 +19,7 @@ import java.util.List;
  * their offsets. So every offset still lies in a batch, and a gap in the offsets always means data loss, never
  * compaction.
  *
- * <p>Confined to one thread.
+ * <p>Used by one thread at a time.
  */
 final class CleanedFile {
     private static final int BUFFER_BYTES = 1 << 20;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * transaction index is removed with it: an entry without a marker would make readers skip all later transactions of the
  * producer.
  *
- * <p>Confined to the compacting thread.
+ * <p>Used by one thread at a time.
  *
  * @param keysEnd the offset at which the first pass stopped reading keys; all records from there on are kept
  * @param deleteHorizonMs the time until which tombstones are kept if this run is the first to read them

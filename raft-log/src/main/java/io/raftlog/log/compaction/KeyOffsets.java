@@ -11,7 +11,7 @@ import java.util.Arrays;
  * key. The chance that any two of a billion keys collide is about one in 10²¹, and no way is known to construct a
  * collision.
  *
- * <p>Confined to one thread.
+ * <p>Used by one thread at a time.
  */
 public final class KeyOffsets {
     public static final int BYTES_PER_SLOT = 3 * Long.BYTES;

@@ -14,7 +14,7 @@ import java.util.List;
 /**
  * The first pass of a compaction: reads the newest offset of each key.
  *
- * <p>Confined to one thread.
+ * <p>Used by one thread at a time.
  */
 record KeyReader(KeyOffsets keys, AbortedWindow aborted, BatchReader batches) {
     private static final long ALL = -1;
@@ -40,7 +40,7 @@ record KeyReader(KeyOffsets keys, AbortedWindow aborted, BatchReader batches) {
     private long read(Segment segment, long fromOffset) throws IOException {
         BatchCursor cursor = segment.scanFrom(fromOffset, segment.sizeBytes());
         while (cursor.nextTo(fromOffset)) {
-            long full = read(batches.read(cursor), fromOffset);
+            long full = batches.read(cursor, batch -> read(batch, fromOffset));
             if (full != ALL) {
                 return full;
             }

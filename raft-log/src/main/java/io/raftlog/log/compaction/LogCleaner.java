@@ -1,5 +1,10 @@
 package io.raftlog.log.compaction;
 
+import io.raftlog.record.CompressionCodec;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import io.raftlog.log.BatchCursor;
 import io.raftlog.log.BatchReader;
 import io.raftlog.log.CleaningStoppedException;
@@ -23,16 +28,28 @@ import java.util.List;
  * <p>Confined to one thread.
  */
 public final class LogCleaner {
+    /** A block of snappy can be the whole batch, and expands up to 22 times. */
+    private static final int MAX_ORDINARY_SNAPPY_BYTES = 192 << 10;
+
     private final KeyOffsets keys;
     private final IoThrottle throttle;
+    private final Executor bulk;
+
+    /** A cleaner that processes all batches on the calling thread. */
+    public LogCleaner(int memoryBytes, IoThrottle throttle) {
+        this(memoryBytes, throttle, Runnable::run);
+    }
 
     /**
      * @param memoryBytes size of the key table, which needs 30 bytes per key
-     * @param throttle called before each read and write
+     * @param throttle called for each read and write
+     * @param bulk reads and rewrites large batches while the cleaner waits, so that they need no heap beyond that of
+     *     its threads
      */
-    public LogCleaner(int memoryBytes, IoThrottle throttle) {
+    public LogCleaner(int memoryBytes, IoThrottle throttle, Executor bulk) {
         this.keys = new KeyOffsets(memoryBytes);
         this.throttle = throttle;
+        this.bulk = bulk;
     }
 
     /** Reads the log's compaction progress from disk. */
@@ -55,7 +72,7 @@ public final class LogCleaner {
         CompactionProgress before = progressOf(log);
         List<SealedSegment> segments = SealedSegment.upTo(endOffset, log.view());
         keys.clear();
-        BatchReader batches = cursor -> read(log, cursor);
+        BatchReader batches = new Reader(log);
         AbortedWindow aborted = new AbortedWindow(log, endOffset);
         long keysEnd = new KeyReader(keys, aborted, batches)
                 .read(segments, Math.max(before.firstDirtyOffset(), log.startOffset()));
@@ -83,9 +100,56 @@ public final class LogCleaner {
                 cleaning.bytesAfter());
     }
 
-    /** Reads the cursor's current batch, after waiting for the throttle, and checks its CRC. */
-    private RecordBatch read(PartitionLog log, BatchCursor cursor) throws IOException {
-        acquire(log, cursor.header().sizeInBytes());
+    private final class Reader implements BatchReader {
+        private final PartitionLog log;
+
+        Reader(PartitionLog log) {
+            this.log = log;
+        }
+
+        @Override
+        public <T> T read(BatchCursor cursor, Work<T> work) throws IOException {
+            int bytes = cursor.header().sizeInBytes();
+            acquire(log, bytes);
+            if (bytes <= RecordBatch.DEFAULT_MAX_BYTES) {
+                RecordBatch batch = verified(cursor);
+                if (bytes <= MAX_ORDINARY_SNAPPY_BYTES || batch.compression() != CompressionCodec.SNAPPY) {
+                    return work.on(batch);
+                }
+            }
+            return onBulkThread(cursor, work);
+        }
+
+        /** The wait is uninterruptible, because the work uses files that the caller would close. */
+        private <T> T onBulkThread(BatchCursor cursor, Work<T> work) throws IOException {
+            try {
+                return CompletableFuture.supplyAsync(() -> readAndRelease(cursor, work), bulk)
+                        .join();
+            } catch (RejectedExecutionException e) {
+                throw new CleaningStoppedException("the node stops during the compaction of " + log.directory());
+            } catch (CompletionException e) {
+                if (e.getCause() instanceof IOException cause) {
+                    throw cause;
+                }
+                if (e.getCause() instanceof Error cause) {
+                    throw cause;
+                }
+                throw e.getCause() instanceof RuntimeException cause ? cause : e;
+            }
+        }
+    }
+
+    private static <T> T readAndRelease(BatchCursor cursor, BatchReader.Work<T> work) {
+        try {
+            return work.on(verified(cursor));
+        } catch (IOException e) {
+            throw new CompletionException(e);
+        } finally {
+            cursor.releaseLargeBatch();
+        }
+    }
+
+    private static RecordBatch verified(BatchCursor cursor) throws IOException {
         cursor.requireCrc();
         return cursor.batch();
     }

@@ -20,10 +20,10 @@ import java.util.Set;
  * The second pass of a compaction: writes the remaining records of adjacent segments to a new file, which then replaces
  * them. A group of one segment is not rewritten if compaction would not change it.
  *
- * <p>Confined to one thread.
+ * <p>Used by one thread at a time.
  */
 final class SegmentCleaning {
-    /** Called before bytes are written. */
+    /** Called after bytes are written. */
     interface WriteThrottle {
         void acquire(long bytes) throws CleaningStoppedException;
     }
@@ -102,32 +102,44 @@ final class SegmentCleaning {
         Set<Long> producers = new HashSet<>(inTransaction);
         BatchCursor cursor = segment.scanFrom(segment.baseOffset(), segment.sizeBytes());
         while (cursor.next()) {
-            RecordBatch batch = batches.read(cursor);
-            Filtered filtered = filter(batch, producers);
-            if (filtered.changed()) {
+            if (batches.read(cursor, batch -> changes(batch, producers))) {
                 return true;
             }
-            trackDeleteHorizon(filtered);
         }
         inTransaction = producers;
         return false;
     }
 
+    private boolean changes(RecordBatch batch, Set<Long> producers) {
+        Filtered filtered = filter(batch, producers);
+        if (!filtered.changed()) {
+            trackDeleteHorizon(filtered);
+        }
+        return filtered.changed();
+    }
+
     private void copy(Segment segment, CleanedFile target) throws IOException {
         BatchCursor cursor = segment.scanFrom(segment.baseOffset(), segment.sizeBytes());
         while (cursor.next()) {
-            RecordBatch batch = batches.read(cursor);
-            Filtered filtered = filter(batch, inTransaction);
-            removedRecords += batch.count() - filtered.kept();
-            if (filtered.kept() == 0) {
-                target.skipTo(batch.nextOffset(), batch.leaderEpoch());
-            } else {
-                RecordBatch left = filtered.rewritten().orElse(batch);
-                throttle.acquire(left.sizeInBytes());
-                target.add(left);
+            int written = batches.read(cursor, batch -> copy(batch, target));
+            if (written > 0) {
+                throttle.acquire(written);
             }
-            trackDeleteHorizon(filtered);
         }
+    }
+
+    /** Returns the number of bytes that remain of the batch. */
+    private int copy(RecordBatch batch, CleanedFile target) throws IOException {
+        Filtered filtered = filter(batch, inTransaction);
+        removedRecords += batch.count() - filtered.kept();
+        trackDeleteHorizon(filtered);
+        if (filtered.kept() == 0) {
+            target.skipTo(batch.nextOffset(), batch.leaderEpoch());
+            return 0;
+        }
+        RecordBatch left = filtered.rewritten().orElse(batch);
+        target.add(left);
+        return left.sizeInBytes();
     }
 
     private void trackDeleteHorizon(Filtered filtered) {
