@@ -196,6 +196,7 @@ public final class Node implements AutoCloseable {
                 HeapShare.CONFIGS, () -> ConfigCapacity.usedBytes(node.images().latest()));
         node.measure(HeapShare.REPLICAS, consensus.host()::replicaHeapBytes);
         node.measure(HeapShare.UNREPLICATED, consensus.host()::unreplicatedBytes);
+        node.measure(HeapShare.PROPOSALS, consensus.host()::proposalBytes);
         consensus.host().proposalQueues().forEach(node::measure);
     }
 

@@ -11,7 +11,7 @@ import java.util.Locale;
  */
 public enum HeapShare {
     /** Free regions for the garbage collector. It also has the next three shares, except for moments. */
-    HEADROOM(4, 15),
+    HEADROOM(1, 15),
     /** The overdraft of {@link #REQUESTS}. */
     LARGEST_REQUEST(32, 0),
     /** The overdraft of {@link #PEER_FRAMES}. */
@@ -36,13 +36,15 @@ public enum HeapShare {
     RECOMPRESSION(2, 1),
     /** The records that leaders keep for slow followers. */
     UNREPLICATED(8, 2),
+    /** The commands that this node has proposed to the metadata group. */
+    PROPOSALS(3, 0.5),
     /** The key table of compaction. */
     COMPACTION(4, 1),
 
     /** The objects of replicas, and the entries of their Raft logs. */
     REPLICAS(63, 13),
     /** The objects of segments, and their offset and time indexes. */
-    SEGMENTS(4, 3.5),
+    SEGMENTS(4, 3),
     /** The indexes of aborted transactions. */
     ABORTED_TRANSACTIONS(4, 1.5),
     PRODUCERS(13, 6),

@@ -3,6 +3,7 @@ package io.raftlog.budget;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.budget.NodeBudgets.Settings;
+import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.record.RecordBatch;
 import java.util.EnumSet;
 import java.util.Set;
@@ -25,9 +26,10 @@ class NodeBudgetsTest {
     }
 
     @Test
-    void theSmallestHeapHasRoomForTheLargestFrameAndBatch() {
+    void theSmallestHeapHasRoomForTheLargestFrameBatchAndCommand() {
         assertThat(HeapShare.LARGEST_FRAME.bytes(HeapShare.MIN_HEAP)).isEqualTo(NodeBudgets.MAX_PEER_FRAME_BYTES);
         assertThat(HeapShare.BULK_THREADS.bytes(HeapShare.MIN_HEAP)).isEqualTo(3L * RecordBatch.MAX_BYTES);
+        assertThat(HeapShare.PROPOSALS.bytes(HeapShare.MIN_HEAP)).isGreaterThan(RaftGroupHandle.MAX_COMMAND_BYTES);
     }
 
     @Test

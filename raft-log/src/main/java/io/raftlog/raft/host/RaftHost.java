@@ -219,6 +219,11 @@ public final class RaftHost implements AutoCloseable {
         return machines.unreplicatedBytes();
     }
 
+    /** See {@link ProposalRouter#pendingBytes}. */
+    public long proposalBytes() {
+        return proposals.pendingBytes();
+    }
+
     /** See {@link ProposalRouter#queueUsage}. */
     public Map<String, Supplier<SlotPool.Usage>> proposalQueues() {
         return proposals.queueUsage();

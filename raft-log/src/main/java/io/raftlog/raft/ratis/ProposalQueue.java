@@ -98,6 +98,10 @@ final class ProposalQueue<T> implements AutoCloseable {
         return new SlotPool.Usage(limits.pending(), pending.size(), expired, refused);
     }
 
+    synchronized long pendingBytes() {
+        return pendingBytes;
+    }
+
     private void startNext() {
         Queued next;
         synchronized (this) {

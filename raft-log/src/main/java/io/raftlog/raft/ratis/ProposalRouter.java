@@ -1,5 +1,6 @@
 package io.raftlog.raft.ratis;
 
+import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
@@ -63,9 +64,17 @@ public final class ProposalRouter {
     /** Caps the timeout that a sender names, because a pending proposal takes up room in the queue. */
     private static final int MAX_TIMEOUT_MS = 60_000;
 
-    private static final ProposalQueue.Limits SENDER_LIMITS = new ProposalQueue.Limits(128, 10_000, 16 << 20);
+    /** The estimated heap of a pending proposal without its command. */
+    private static final int OVERHEAD_BYTES = 512;
 
-    /** Far fewer are in flight than Ratis' 4,096 pending requests, which the group's own proposals need too. */
+    /** The longest command fits into an empty queue, whatever the heap. */
+    private static final ProposalQueue.Limits SENDER_LIMITS =
+            new ProposalQueue.Limits(128, 10_000, Math.max(2 << 20, HeapShare.PROPOSALS.bytes()));
+
+    /**
+     * Far fewer are in flight than Ratis' 4,096 pending requests, which the group's own proposals need too. The commands
+     * need no share here: they are counted in this node's sender queue, or as frames of the Raft port.
+     */
     private static final ProposalQueue.Limits LEADER_LIMITS = new ProposalQueue.Limits(256, 2_048, 16 << 20);
 
     /** The sender of a proposal that was made on this node. */
@@ -109,7 +118,7 @@ public final class ProposalRouter {
             UUID groupId, List<RaftMember> members, ByteBuffer command, Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
         var id = new ProposalQueue.Id(LOCAL, numbers.incrementAndGet());
-        return outgoing.add(id, command.remaining(), timeout, () -> {
+        return outgoing.add(id, OVERHEAD_BYTES + command.remaining(), timeout, () -> {
             var submission = new Submission(id, groupId, members, command, deadline);
             int leader = lastLeaders.getOrDefault(groupId, 0);
             submission.send(members.stream()
@@ -142,6 +151,11 @@ public final class ProposalRouter {
     /** The use of the sender's queue and of the leader's queue, by their names in the metrics. */
     public Map<String, Supplier<SlotPool.Usage>> queueUsage() {
         return Map.of("outgoing_proposals", outgoing::usage, "incoming_proposals", incoming::usage);
+    }
+
+    /** The estimated heap of the proposals that this node has submitted. */
+    public long pendingBytes() {
+        return outgoing.pendingBytes();
     }
 
     public void close() {
@@ -272,15 +286,14 @@ public final class ProposalRouter {
             if (PeerIds.of(member.nodeId()).equals(server.get().getId())) {
                 return enqueue(id, groupId, command.duplicate(), timeout);
             }
-            var proposal = ByteBuffer.allocate(HEADER_BYTES + command.remaining());
-            proposal.putLong(groupId.getMostSignificantBits())
+            var header = ByteBuffer.allocate(HEADER_BYTES);
+            header.putLong(groupId.getMostSignificantBits())
                     .putLong(groupId.getLeastSignificantBits())
                     .putLong(id.number())
                     .putInt((int) Math.min(timeout.toMillis(), MAX_TIMEOUT_MS))
-                    .put(command.duplicate())
                     .flip();
             return ((PeerTransport) server.get().getServerRpc())
-                    .propose(PeerIds.peer(member), Bytes.share(proposal))
+                    .propose(PeerIds.peer(member), Bytes.share(List.of(header, command)))
                     .thenApply(ProposalResponse::decode);
         }
 

@@ -4,6 +4,7 @@ import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.budget.HeapShare;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.LoopbackMembers;
@@ -216,9 +217,15 @@ class RaftHostTest {
                 // The probe is handled after the proposals that were sent before it.
                 sender.peers().probe(GROUP, nodes.get(0));
                 assertThat(threadsAppending()).isEqualTo(1);
+                long share = HeapShare.PROPOSALS.bytes();
+                assertThat(sender.proposalBytes()).isBetween(share - (2 << 20), share);
             }
 
-            int accepted = small + 15;
+            // A rejection at the sender's queue is immediate.
+            int accepted = (int) results.stream()
+                    .takeWhile(result -> !result.isCompletedExceptionally())
+                    .count();
+            assertThat(accepted).isBetween(small + 1, results.size() - 1);
             results.subList(0, accepted).forEach(result -> assertThat(result).succeedsWithin(DEADLINE));
             results.subList(accepted, results.size())
                     .forEach(result -> assertThat(result)
