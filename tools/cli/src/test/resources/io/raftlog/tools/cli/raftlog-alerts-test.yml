@@ -10,6 +10,10 @@ tests:
   - {series: 'raftlog_group_lag_seconds{group="ledger",topic="payments",node="2"}', values: '0x8 0+15x200'}
   - {series: 'raftlog_metadata_leader{cluster="prod",node="1"}', values: '1x8 0x20'}
   - {series: 'raftlog_metadata_leader{cluster="prod",node="2"}', values: '0x9 1x20'}
+  - {series: 'raftlog_budget_limit_bytes{budget="offsets",node="2"}', values: '100x80'}
+  - {series: 'raftlog_budget_used_bytes{budget="offsets",node="2"}', values: '0x8 95x72'}
+  - {series: 'raftlog_budget_limit_bytes{budget="fetch_sessions",node="2"}', values: '100x80'}
+  - {series: 'raftlog_budget_used_bytes{budget="fetch_sessions",node="2"}', values: '100x80'}
   alert_rule_test:
   - {eval_time: 3m, alertname: RaftlogNodeDown}
   - eval_time: 4m
@@ -25,3 +29,7 @@ tests:
   - eval_time: 20m
     alertname: RaftlogGroupFallsBehind
     exp_alerts: [{exp_labels: {severity: warning, group: ledger, topic: payments, node: "2"}, exp_annotations: {summary: "ledger is 1065 s behind on payments, and the lag grows", run: "raftlog group describe ledger"}}]
+  - {eval_time: 10m, alertname: RaftlogHeapShareFull}
+  - eval_time: 15m
+    alertname: RaftlogHeapShareFull
+    exp_alerts: [{exp_labels: {severity: warning, budget: offsets, node: "2"}, exp_annotations: {summary: "node 2 has used over 90% of its heap for offsets", run: "raftlog cluster info -o wide"}}]

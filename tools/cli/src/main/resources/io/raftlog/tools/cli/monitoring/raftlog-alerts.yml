@@ -43,6 +43,12 @@ groups:
     for: 30m
     labels: {severity: warning}
     annotations: {summary: "node {{ $labels.node }} will run out of disk space within a day, at the rate of the last 6 hours", run: "raftlog topic list -o wide"}
+  # Caches and Raft logs are left out, because they use whatever room they have.
+  - alert: RaftlogHeapShareFull
+    expr: raftlog_budget_used_bytes{budget!~"fetch_sessions|unreplicated|replicas"} / raftlog_budget_limit_bytes > 0.9
+    for: 10m
+    labels: {severity: warning}
+    annotations: {summary: "node {{ $labels.node }} has used over 90% of its heap for {{ $labels.budget }}", run: "raftlog cluster info -o wide"}
   - alert: RaftlogGroupFallsBehind
     expr: raftlog_group_lag_seconds > 300 and delta(raftlog_group_lag_seconds[10m]) > 0
     for: 10m
