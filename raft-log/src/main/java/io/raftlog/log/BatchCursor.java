@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,9 @@ public final class BatchCursor {
 
     /** The size of the read buffer when whole batches are read. */
     static final int SCAN_WINDOW_BYTES = 512 * 1024;
+
+    /** The position of the CRC in a batch. It covers all bytes after it. */
+    private static final int CRC_POSITION = 17;
 
     private final DiskFile file;
     private final Path path;
@@ -146,12 +150,24 @@ public final class BatchCursor {
         }
     }
 
-    /** Throws if the current batch does not match its CRC. */
+    /** Throws if the current batch does not match its CRC. A large batch is streamed, unless it has been read. */
     public void requireCrc() throws IOException {
-        if (!batch().crcMatches()) {
+        boolean streams = header().sizeInBytes() > Math.max(window.capacity(), RecordBatch.DEFAULT_MAX_BYTES);
+        if (!(streams ? streamedCrcMatches() : batch().crcMatches())) {
             throw new CorruptLogException(
                     path, position, "the batch at offset " + header().baseOffset() + " has a wrong CRC");
         }
+    }
+
+    private boolean streamedCrcMatches() throws IOException {
+        int expected = window.getInt(inWindow(position + CRC_POSITION, Integer.BYTES));
+        var crc = new CRC32C();
+        for (int from = position + CRC_POSITION + Integer.BYTES; from < nextPosition; ) {
+            int length = Math.min(window.capacity(), nextPosition - from);
+            crc.update(window.slice(inWindow(from, length), length));
+            from += length;
+        }
+        return (int) crc.getValue() == expected;
     }
 
     /** Frees the read buffer if it has grown beyond the size of an ordinary batch. */

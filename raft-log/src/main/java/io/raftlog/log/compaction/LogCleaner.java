@@ -1,10 +1,5 @@
 package io.raftlog.log.compaction;
 
-import io.raftlog.record.CompressionCodec;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import io.raftlog.log.BatchCursor;
 import io.raftlog.log.BatchReader;
 import io.raftlog.log.CleaningStoppedException;
@@ -13,9 +8,14 @@ import io.raftlog.log.PartitionLog;
 import io.raftlog.log.SealedSegment;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.IoThrottle;
+import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 
 /**
  * Compacts a log: removes records that are superseded by a later record with the same key, and tombstones whose delete
@@ -150,8 +150,9 @@ public final class LogCleaner {
     }
 
     private static RecordBatch verified(BatchCursor cursor) throws IOException {
+        RecordBatch batch = cursor.batch();
         cursor.requireCrc();
-        return cursor.batch();
+        return batch;
     }
 
     private void acquire(PartitionLog log, long bytes) throws CleaningStoppedException {
