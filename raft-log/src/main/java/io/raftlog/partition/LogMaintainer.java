@@ -41,8 +41,14 @@ public final class LogMaintainer {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogMaintainer.class);
 
-    /** The size from which a segment is rolled by age whatever the number of segments. */
+    /** The smallest segment that a log at its segment limit rolls. */
     public static final int MIN_SEGMENT_BYTES = 1 << 20;
+
+    /** Segments of this size take 4 MiB of heap for each TiB, so a log may roll them whatever their number. */
+    private static final int LARGE_SEGMENT_BYTES = 128 << 20;
+
+    /** At its segment limit, a log rolls a segment only if it has this fraction of the log's size. */
+    private static final int SEGMENT_FRACTION = 16;
 
     private final PartitionId id;
     private final PartitionStateMachine machine;
@@ -88,13 +94,30 @@ public final class LogMaintainer {
     public void setPolicy(LogPolicy newPolicy) {
         if (!newPolicy.equals(policy)) {
             policy = newPolicy;
-            log().segmentBytes(newPolicy.segmentBytes());
+            updateSegmentBytes(log());
         }
     }
 
-    /** Sets the number of segments from which small segments are no longer rolled by age. */
+    /** Sets the number of segments from which small segments are no longer rolled. Call it again as the log grows. */
     public void setSegmentLimit(int segments) {
         segmentLimit = segments;
+        updateSegmentBytes(log());
+    }
+
+    private synchronized void updateSegmentBytes(PartitionLog log) {
+        LogPolicy current = policy;
+        if (current != null) {
+            log.segmentBytes(Math.max(current.segmentBytes(), minSegmentBytes()));
+        }
+    }
+
+    /** Grows with the log, so that the number of segments beyond the limit grows only logarithmically. */
+    private int minSegmentBytes() {
+        if (isBelowSegmentLimit()) {
+            return 0;
+        }
+        long fraction = machine.log().sizeBytes() / SEGMENT_FRACTION;
+        return (int) Math.min(LARGE_SEGMENT_BYTES, Math.max(MIN_SEGMENT_BYTES, fraction));
     }
 
     boolean isBelowSegmentLimit() {
@@ -111,10 +134,7 @@ public final class LogMaintainer {
         if (log != currentLog) {
             currentLog = log;
             progress = null;
-            LogPolicy current = policy;
-            if (current != null) {
-                log.segmentBytes(current.segmentBytes());
-            }
+            updateSegmentBytes(log);
         }
         return log;
     }
@@ -147,7 +167,7 @@ public final class LogMaintainer {
     }
 
     private boolean hasRoomAfter(SegmentInfo active) {
-        return isBelowSegmentLimit() || active.sizeBytes() >= MIN_SEGMENT_BYTES;
+        return active.sizeBytes() >= minSegmentBytes();
     }
 
     /**

@@ -181,6 +181,23 @@ class LogMaintainerTest {
     }
 
     @Test
+    void atTheLimitSegmentsGrowWithTheLog() throws IOException {
+        maintainer.setPolicy(new LogPolicy(1 << 20, 1, Optional.empty(), Optional.empty()));
+        String key = "k".repeat(1 << 17);
+
+        while (log.sizeBytes() < 64 << 20) {
+            maintainer.setSegmentLimit(4);
+            append(key, 1_000);
+            maintainer.applyRetention(9_000);
+        }
+        assertThat(log.segmentCount()).isLessThan(55);
+        assertThat(log.settings().segmentBytes()).isBetween(3 << 20, 4 << 20);
+
+        maintainer.setSegmentLimit(100);
+        assertThat(log.settings().segmentBytes()).isEqualTo(1 << 20);
+    }
+
+    @Test
     void aFollowerOnlyDeletesSegmentsBelowTheLogStart() throws IOException {
         maintainer.setPolicy(withRetention(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
