@@ -59,8 +59,8 @@ public enum ErrorCode {
             "This node is not the group coordinator; a coordinator may not be elected yet."),
     COORDINATOR_LOADING(2009, true, DID_NOT_HAPPEN, "The group coordinator is loading its state."),
     WRONG_CLUSTER(2010, true, DID_NOT_HAPPEN, "The node belongs to another cluster."),
-    FENCED_LEADER_EPOCH(2011, true, DID_NOT_HAPPEN, "The request has an older leader epoch than the leader."),
-    UNKNOWN_LEADER_EPOCH(2012, true, DID_NOT_HAPPEN, "The request has a newer leader epoch than this node."),
+    FENCED_LEADER_EPOCH(2011, true, DID_NOT_HAPPEN, "A Kafka client has an older leader epoch than the leader."),
+    UNKNOWN_LEADER_EPOCH(2012, true, DID_NOT_HAPPEN, "A Kafka client has a newer leader epoch than this node."),
 
     CORRUPT_BATCH(3001, false, DID_NOT_HAPPEN, "The batch is damaged: its CRC, length or magic is wrong."),
     UNSUPPORTED_BATCH(3002, false, DID_NOT_HAPPEN, "The batch has a magic, codec or attribute that is not accepted."),

@@ -49,7 +49,9 @@ final class BoundedOutput extends OutputStream {
         return maxBytes - discarded - size;
     }
 
-    /** Makes room for {@code bytes} more; a negative number counts as an overflow. */
+    /**
+     * Ensures capacity for {@code bytes} more bytes. A negative value is an integer overflow, and exceeds the limit.
+     */
     void reserve(int bytes) {
         if (bytes < 0 || bytes > room()) {
             throw limitExceeded();

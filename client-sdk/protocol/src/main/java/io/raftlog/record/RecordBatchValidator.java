@@ -27,8 +27,8 @@ public final class RecordBatchValidator {
     public static final int MAX_RECORD_ERRORS = 10_000;
 
     /**
-     * The number of record errors that any batch may cause. Each further error needs {@link #BYTES_PER_RECORD_ERROR}
-     * bytes of the batch as sent, so that a refusal takes about as much memory as its batch.
+     * The number of record errors that are reported for a batch of any size. One more is reported for each
+     * {@link #BYTES_PER_RECORD_ERROR} bytes on the wire, so that a refusal takes about as much memory as its batch.
      */
     private static final int MIN_RECORD_ERRORS = 16;
 

@@ -30,7 +30,7 @@ public final class ConfigCapacity {
     /**
      * Starts a change of the settings of a topic or group.
      *
-     * @param change completes when this node's image has the change
+     * @param change starts the change; its future completes when this node's metadata image includes it
      * @throws RequestException if the settings would grow beyond the cluster's limit; the change is then not started
      */
     <T> CompletableFuture<T> admit(

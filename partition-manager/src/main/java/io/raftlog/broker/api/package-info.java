@@ -6,8 +6,9 @@
  *                 └─► request metrics
  * </pre>
  *
- * Handlers check neither permissions nor readiness. They report a failure as a {@link
- * io.raftlog.broker.runtime.RequestException}. Administrative handlers take and return the protobuf messages.
+ * Handlers check permissions and readiness only through {@link io.raftlog.broker.api.Api#admit}. They report a failure
+ * as a {@link io.raftlog.broker.runtime.RequestException}. Administrative handlers take and return the protobuf
+ * messages.
  */
 @NullMarked
 package io.raftlog.broker.api;

@@ -59,7 +59,7 @@ final class GatedGroups implements AutoCloseable {
         return groups;
     }
 
-    /** The number of groups that were admitted but not opened yet. */
+    /** The number of groups that have passed the {@link StartGate} but are not open yet. */
     int admitted() {
         return waiting.size();
     }

@@ -69,8 +69,8 @@ public final class RaftHost implements AutoCloseable {
      * @param bind address on which this node's Raft port listens
      * @param budgets limits the connections and the memory of the Raft port
      * @param routes maps another node's address to the address that this node connects to
-     * @param electionTimeout a follower that receives nothing from a leader starts an election after 1 to 5/3 times
-     *     this duration. A leader that reaches no majority for this long steps down
+     * @param electionTimeout the minimum election timeout; the actual one is random, up to 5/3 of it. A leader steps
+     *     down after this long without contact with a quorum
      * @param clusterLevel the current level, see {@link RaftGroupHandle#clusterLevel}
      * @param nodes the nodes that the Raft port serves
      */
@@ -258,7 +258,7 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /** Delays this node's first election in a new group by some seconds, so that the first member wins. */
+    /** Delays this node's first election in a new group by a few seconds, so that the preferred leader wins. */
     public void yieldFirstElection(UUID groupId) {
         leaderlessGroups.yieldFirst(groupId);
     }

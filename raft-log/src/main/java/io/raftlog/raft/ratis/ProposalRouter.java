@@ -72,8 +72,8 @@ public final class ProposalRouter {
             new ProposalQueue.Limits(128, 10_000, Math.max(2 << 20, HeapShare.PROPOSALS.bytes()));
 
     /**
-     * Far fewer are in flight than Ratis' 4,096 pending requests, which the group's own proposals need too. The commands
-     * need no share here: they are counted in this node's sender queue, or as frames of the Raft port.
+     * Far fewer are in flight than Ratis' 4,096 pending requests, which the group's own proposals need too. The
+     * commands need no share here: they are counted in this node's sender queue, or as frames of the Raft port.
      */
     private static final ProposalQueue.Limits LEADER_LIMITS = new ProposalQueue.Limits(256, 2_048, 16 << 20);
 

@@ -87,7 +87,7 @@ final class GroupCapacity {
     private long nextWarningMs = Long.MIN_VALUE;
 
     /**
-     * @param timer runs the evictions; it must also delete the notes of the evicted groups
+     * @param timer schedules evictions, and must also delete the {@link GroupNote}s of each evicted group
      * @param inTransactions the groups that have offsets in open transactions
      */
     GroupCapacity(

@@ -133,7 +133,8 @@ public final class KafkaGroups {
             return CompletableFuture.completedFuture(
                     new JoinGroupResponseData().setMemberId(request.memberId()).setErrorCode(invalid.code()));
         }
-        // The library would count a repeated protocol as the support of another member, and then find no common one.
+        // The coordinator counts the members that support each protocol. A duplicate would count twice, and no protocol
+        // would be selected.
         Set<String> protocols = new HashSet<>();
         request.protocols().removeIf(protocol -> !protocols.add(protocol.name()));
         CompletableFuture<JoinGroupResponseData> joined = new CompletableFuture<>();

@@ -18,8 +18,8 @@ import org.apache.kafka.timeline.TimelineLong;
 
 /**
  * Estimates the heap that the coordinator's records take, in the group log and as objects of the Kafka library. The
- * estimate counts list entries as well as bytes, because a topic name of three bytes takes hundreds as objects. It is
- * rolled back together with the library's state.
+ * estimate counts list entries as well as bytes, because a topic name of three bytes takes hundreds of bytes of
+ * objects. The estimate is rolled back together with the library's state.
  *
  * <p>Confined to the coordinator's thread.
  */

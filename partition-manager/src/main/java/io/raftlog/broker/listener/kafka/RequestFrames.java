@@ -65,7 +65,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     private @Nullable Lease exempt;
 
     private boolean waiting;
-    /** Read by the pool, on any thread. */
+    /** Whether a request of this connection waits for its quorum. The {@link MemoryPool} reads it on any thread. */
     private volatile boolean awaitsQuorum;
 
     /**

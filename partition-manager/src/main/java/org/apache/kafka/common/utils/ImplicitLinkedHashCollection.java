@@ -36,7 +36,7 @@ public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection
     /** Up to this size, a search is a scan. */
     private static final int MAX_SCAN = 8;
 
-    /** An element, whose hash code is that of its key. Its links only say whether it is in a collection. */
+    /** An element, hashed by its key. {@code prev} and {@code next} are only a membership flag, not a linked list. */
     public interface Element {
         int prev();
 
