@@ -5,6 +5,7 @@
     <target>System.err</target>
     <encoder class="io.raftlog.broker.runtime.NodeLogEncoder">
       <format>${raftlog.log.format:-text}</format>
+      <configuredLevel>${raftlog.log.level:-INFO}</configuredLevel>
     </encoder>
   </appender>
   <logger name="io.raftlog.broker.NoticeLog" level="INFO"/>

@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.bridge.SLF4JBridgeHandler;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -159,6 +160,9 @@ public final class ServerCommand {
                 throw CommandFailure.usage(
                         "there is no log level \"" + level + "\"", "set -Draftlog.log.level to one of " + LOG_LEVELS);
             }
+            // gRPC logs through java.util.logging, which would write to standard error without escaping or rate limit.
+            SLF4JBridgeHandler.removeHandlersForRootLogger();
+            SLF4JBridgeHandler.install();
             if (System.getProperty(LOG_DIRECTORY) == null) {
                 defaultLogDirectory().ifPresent(folder -> System.setProperty(LOG_DIRECTORY, folder));
             }
