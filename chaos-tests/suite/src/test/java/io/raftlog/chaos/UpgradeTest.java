@@ -8,6 +8,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.Testbed;
+import io.raftlog.format.Format;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
@@ -34,18 +35,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades nodes from a simulated previous version, and rolls them back. The previous version supports only the next
- * lower cluster level, and rejects data in the formats of the current level.
+ * Upgrades nodes to a simulated next version, and rolls them back. That version knows one cluster level more, at which
+ * it writes formats that this build refuses.
  */
 @LongRunning("minutes of rolling restarts; ClusterLevelTest checks cluster levels in CI")
 class UpgradeTest {
+    private static final int NEXT_LEVEL = Format.NEWEST_LEVEL + 1;
     private static final long SEED = 20_26;
     private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
@@ -54,33 +55,30 @@ class UpgradeTest {
 
     @Test
     void anUpgradeCanBeRolledBackUntilTheLevelIsRaised() throws Exception {
-        Path before = previousVersionDistribution(folder.resolve("before"));
+        Path next = nextVersionDistribution(folder.resolve("next"));
         LocalCluster cluster =
                 LocalCluster.create(folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(22_951));
         try (Testbed testbed = Testbed.of(cluster, SEED)) {
-            testbed.setOtherVersion(before);
-            cluster.nodes().forEach(node -> cluster.run(node.id(), Optional.of(before)));
+            testbed.setOtherVersion(next);
             cluster.start();
 
             VerifyResult result =
                     Verification.run(testbed, new RaftlogLibrary(cluster.clientConfig()), upgradeAndBack(), step -> {});
             assertThat(result.verdict()).as("see " + folder).isEqualTo("valid");
-            assertThat(cluster.nodes()).noneMatch(node -> cluster.runsThisVersion(node.id()));
+            assertThat(cluster.nodes()).allMatch(node -> cluster.runsThisVersion(node.id()));
 
-            cluster.nodes().forEach(node -> cluster.run(node.id(), Optional.empty()));
+            cluster.nodes().forEach(node -> cluster.run(node.id(), Optional.of(next)));
             cluster.start();
-            assertThat(levels(cluster)).containsOnly(1);
-            assertThatThrownBy(() -> commitTransaction(cluster))
-                    .hasStackTraceContaining(Errors.UNSUPPORTED_VERSION.message());
+            assertThat(levels(cluster)).containsOnly(Format.NEWEST_LEVEL);
             raise(cluster);
             await().atMost(START_TIMEOUT)
-                    .untilAsserted(() -> assertThat(levels(cluster)).containsOnly(2));
+                    .untilAsserted(() -> assertThat(levels(cluster)).containsOnly(NEXT_LEVEL));
 
-            cluster.run(1, Optional.of(before));
+            cluster.run(1, Optional.empty());
             assertThatThrownBy(() -> cluster.restart(1, START_TIMEOUT, ready -> {}))
                     .isInstanceOf(LocalClusterException.class)
                     .hasMessageContaining("RL-4016");
-            cluster.run(1, Optional.empty());
+            cluster.run(1, Optional.of(next));
             cluster.startNode(1, START_TIMEOUT, ready -> {});
             commitTransaction(cluster);
         } finally {
@@ -91,13 +89,12 @@ class UpgradeTest {
     private VerifyPlan upgradeAndBack() {
         var swap = new PlannedFault(FaultKind.ROLLING, FaultTarget.LEADER, 100, Duration.ZERO, Duration.ZERO, SEED);
         return VerifyPlan.scenario(
-                WorkloadPlan.of("upgrade", SEED).withoutTransactions(),
+                WorkloadPlan.of("upgrade", SEED),
                 Duration.ofSeconds(12),
                 List.of(swap, swap),
                 folder.resolve("report"));
     }
 
-    /** Commits a transaction, which needs cluster level 2. */
     private static void commitTransaction(LocalCluster cluster) {
         Map<String, Object> settings =
                 Map.of("bootstrap.servers", cluster.kafkaServers(), "transactional.id", "upgraded");
@@ -113,7 +110,7 @@ class UpgradeTest {
         try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
             await().atMost(START_TIMEOUT)
                     .ignoreExceptions()
-                    .until(() -> client.admin().raiseLevel().get(), level -> level == 2);
+                    .until(() -> client.admin().raiseLevel().get(), level -> level == NEXT_LEVEL);
         }
     }
 
@@ -126,18 +123,19 @@ class UpgradeTest {
         }
     }
 
-    /** A distribution with the classes of this build, limited to the previous cluster level. */
-    private static Path previousVersionDistribution(Path directory) throws IOException {
+    /** A distribution with the classes of this build, which supports the next cluster level. */
+    private static Path nextVersionDistribution(Path directory) throws IOException {
         Files.createDirectories(directory.resolve("lib"));
         Files.createDirectories(directory.resolve("conf"));
         String classPath = NodeClassPath.ofThisBuild();
-        Path jar = directory.resolve("lib/raftlog-cli-before.jar");
+        Path jar = directory.resolve("lib/raftlog-cli-next.jar");
         if (classPath.contains(File.pathSeparator)) {
             writeManifestJar(classPath.split(File.pathSeparator), jar);
         } else {
             Files.createSymbolicLink(jar, Path.of(classPath));
         }
-        Files.writeString(directory.resolve("conf/local-jvm.options"), "\n-Draftlog.test.newest.level=1\n");
+        Files.writeString(
+                directory.resolve("conf/local-jvm.options"), "\n-Draftlog.test.newest.level=" + NEXT_LEVEL + "\n");
         return directory;
     }
 

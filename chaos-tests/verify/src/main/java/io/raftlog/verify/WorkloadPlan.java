@@ -88,9 +88,4 @@ public record WorkloadPlan(
         return new WorkloadPlan(
                 topic, partitions, replicationFactor, lanes, rate, pollers, members, copiers, true, seed);
     }
-
-    /** A copy of this plan without transactions, which cluster level 1 does not support. */
-    public WorkloadPlan withoutTransactions() {
-        return new WorkloadPlan(topic, partitions, replicationFactor, lanes, rate, pollers, members, 0, churn, seed);
-    }
 }

@@ -188,7 +188,7 @@ public final class VerifyCommand extends Subcommand {
             WorkloadPlan workload = churn ? usual.withChurn() : usual;
             VerifyPlan plan = upgradeFrom == null
                     ? VerifyPlan.random(workload, nodes(), duration, kinds, folder, commandLine(runSeed))
-                    : VerifyPlan.upgrade(workload.withoutTransactions(), duration, folder, commandLine(runSeed));
+                    : VerifyPlan.upgrade(workload, duration, folder, commandLine(runSeed));
             LocalCluster cluster = testbed.get().cluster();
             ClientLibrary kafka = new KafkaLibrary(cluster.kafkaServers(), groupProtocol(runSeed));
             ClientLibrary clients = client == WorkloadClient.KAFKA
