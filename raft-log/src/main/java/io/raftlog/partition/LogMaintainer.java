@@ -150,8 +150,9 @@ public final class LogMaintainer {
         }
         List<SegmentInfo> segments = log().segments();
         SegmentInfo active = segments.get(segments.size() - 1);
-        if ((hasRoomAfter(active) && current.shouldRoll(active, nowMs))
-                || (requestedUpTo > active.baseOffset() && mayRollOnRequest(active))) {
+        boolean requested = requestedUpTo > active.baseOffset();
+        if ((requested || current.shouldRoll(active, nowMs))
+                && mayRoll(active, requested || current.compaction().isPresent())) {
             log().roll();
         }
         if (machine.leaderTerm() != 0 && current.retention().isPresent() && advancing.isDone()) {
@@ -166,16 +167,12 @@ public final class LogMaintainer {
         deleteBelowStart();
     }
 
-    private boolean hasRoomAfter(SegmentInfo active) {
-        return active.sizeBytes() >= minSegmentBytes();
-    }
-
     /**
-     * Whether a requested compaction may roll the active segment. At the segment limit, the request waits
-     * until all sealed segments are compacted. Compaction merges small ones, so they cannot accumulate.
+     * Whether the segment limit allows a roll. At the limit, a log that is compacted rolls a small segment once all
+     * sealed segments are compacted. Compaction merges small ones, so they cannot accumulate.
      */
-    private boolean mayRollOnRequest(SegmentInfo active) throws IOException {
-        return hasRoomAfter(active) || firstDirtyOffset() >= active.baseOffset();
+    private boolean mayRoll(SegmentInfo active, boolean compacted) throws IOException {
+        return active.sizeBytes() >= minSegmentBytes() || (compacted && firstDirtyOffset() >= active.baseOffset());
     }
 
     /**
@@ -219,7 +216,7 @@ public final class LogMaintainer {
     public void compactWithoutDelay() throws IOException {
         requestedUpTo = machine.highWatermark().offset();
         List<SegmentInfo> segments = log().segments();
-        if (mayRollOnRequest(segments.get(segments.size() - 1))) {
+        if (mayRoll(segments.get(segments.size() - 1), true)) {
             log().roll();
         }
         if (machine.leaderTerm() != 0 && rolling.isDone()) {

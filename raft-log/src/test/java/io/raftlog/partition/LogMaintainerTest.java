@@ -381,6 +381,24 @@ class LogMaintainerTest {
     }
 
     @Test
+    void aCompactedLogAtTheLimitIsStillRolledByAge() throws IOException {
+        maintainer.setPolicy(new LogPolicy(1 << 20, 1, Optional.empty(), COMPACTED));
+        maintainer.setSegmentLimit(3);
+        for (int i = 0; i < 12; i++) {
+            append(i + "k".repeat(1 << 17), 1_000);
+        }
+        log.roll();
+        compact();
+        append("small", 1_000);
+        assertThat(maintainer.isBelowSegmentLimit()).isFalse();
+        int before = log.segmentCount();
+
+        maintainer.applyRetention(9_000);
+
+        assertThat(log.segmentCount()).isEqualTo(before + 1);
+    }
+
+    @Test
     void retentionStopsAtAnOpenTransaction() throws IOException {
         maintainer.setPolicy(withRetention(new RetentionPolicy(SECOND, -1)));
         append("a", 1_000);
