@@ -2,6 +2,7 @@ package io.raftlog.log;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /**
  * A point-in-time view of a partition log: its segments and the number of valid bytes in the active segment.
@@ -63,6 +64,11 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
             }
         }
         return found;
+    }
+
+    LongStream abortMarkersFrom(long offset) {
+        return segments.subList(indexOf(offset), segments.size()).stream()
+                .flatMapToLong(segment -> segment.indexes().transactions().markersFrom(offset));
     }
 
     /** Whether the segment of this offset, or a later one, has the marker of an aborted transaction. */

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
 
 /**
  * A partition's records on disk: record batches in segment files with sparse indexes.
@@ -278,6 +279,11 @@ public final class PartitionLog implements Closeable {
     /** Returns the aborted transactions that overlap a range of offsets below the last stable offset. */
     public List<AbortedTransaction> abortedIn(long from, long to) {
         return view.abortedIn(from, to);
+    }
+
+    /** The offsets of the abort markers from an offset on, ascending. They are decoded as the stream is consumed. */
+    public LongStream abortMarkersFrom(long offset) {
+        return view.abortMarkersFrom(offset);
     }
 
     /** A snapshot of the log for compaction. The log may change afterwards. */

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 
 /**
  * The aborted transactions whose markers are in a segment, in the order of the markers.
@@ -124,6 +125,14 @@ final class TransactionIndex {
             }
         }
         return false;
+    }
+
+    /** The offsets of the markers from an offset on. */
+    LongStream markersFrom(long offset) {
+        Cursor entry = entries.before(offset);
+        return LongStream.generate(() -> entry.next() ? entry.lastOffset : -1)
+                .takeWhile(marker -> marker >= 0)
+                .filter(marker -> marker >= offset);
     }
 
     long heapBytes() {

@@ -10,7 +10,6 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.CrashStates;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.SimulatedDisk;
-import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
@@ -97,13 +96,11 @@ class TransactionalLogProperties {
     }
 
     @Property(tries = 3)
-    void compactionKnowsTheAbortedTransactionsOfALogOfManyThousandOffsets(@ForAll long seed) throws IOException {
+    void compactionKnowsTheAbortedTransactionsOfSeveralWindows(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         Scenario scenario = new Scenario(random);
-        while (scenario.log.endOffset() < 20_000) {
+        while (scenario.log.abortMarkersFrom(0).count() < 100) {
             scenario.step();
-            long end = scenario.log.endOffset();
-            scenario.write(EmptyBatch.spanning(end, end + random.nextInt(1, 400), 1), null);
         }
         scenario.endAll();
         scenario.compactAll();

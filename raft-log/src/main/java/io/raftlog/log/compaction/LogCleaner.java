@@ -31,7 +31,11 @@ public final class LogCleaner {
     /** A block of snappy can be the whole batch, and expands up to 22 times. */
     private static final int MAX_ORDINARY_SNAPPY_BYTES = 192 << 10;
 
+    /** An {@link AbortedWindow} then takes about a tenth of the size of the key table. */
+    private static final int TABLE_BYTES_PER_WINDOW_MARKER = 2_048;
+
     private final KeyOffsets keys;
+    private final int windowMarkers;
     private final IoThrottle throttle;
     private final Executor bulk;
 
@@ -48,6 +52,7 @@ public final class LogCleaner {
      */
     public LogCleaner(int memoryBytes, IoThrottle throttle, Executor bulk) {
         this.keys = new KeyOffsets(memoryBytes);
+        this.windowMarkers = Math.max(1, memoryBytes / TABLE_BYTES_PER_WINDOW_MARKER);
         this.throttle = throttle;
         this.bulk = bulk;
     }
@@ -73,7 +78,7 @@ public final class LogCleaner {
         List<SealedSegment> segments = SealedSegment.upTo(endOffset, log.view());
         keys.clear();
         BatchReader batches = new Reader(log);
-        AbortedWindow aborted = new AbortedWindow(log, endOffset);
+        AbortedWindow aborted = new AbortedWindow(log, endOffset, windowMarkers);
         long keysEnd = new KeyReader(keys, aborted, batches)
                 .read(segments, Math.max(before.firstDirtyOffset(), log.startOffset()));
         SegmentCleaning cleaning = new SegmentCleaning(
