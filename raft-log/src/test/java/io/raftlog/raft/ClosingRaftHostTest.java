@@ -2,9 +2,13 @@ package io.raftlog.raft;
 
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftlog.raft.host.RaftHost;
+import io.raftlog.raft.transport.PeerIds;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -12,7 +16,19 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServerRpc;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,11 +43,7 @@ class ClosingRaftHostTest {
     void pendingWritesCompleteBeforeTheStateMachineIsClosed() throws Exception {
         RaftMember alone = LoopbackMembers.alone();
         var machine = new SlowToFlush();
-        RaftHost host = RaftHost.start(
-                new RaftHost.Config(1, folder, alone.address(), Duration.ofMillis(500), (reason, cause) -> {
-                    throw new AssertionError(reason, cause);
-                }),
-                groupId -> machine);
+        RaftHost host = start(alone, machine);
         host.addGroup(GROUP, List.of(alone));
         assertThat(propose(host, alone)).succeedsWithin(DEADLINE);
 
@@ -42,6 +54,87 @@ class ClosingRaftHostTest {
         host.close();
 
         assertThat(machine.seen).containsExactly("last checkpoint", "flushed", "closed");
+    }
+
+    /** The installation writes the members into the group's directory after it has asked for a seed. */
+    @Test
+    void aGroupIsDeletedOnlyAfterItsSnapshotInstallationInFlight() throws Exception {
+        List<RaftMember> members = LoopbackMembers.of(2);
+        var seeding = new CompletableFuture<Void>();
+        var release = new CompletableFuture<Void>();
+        var machine = new PlainLogMachine() {
+            @Override
+            public Optional<EntryPosition> seed(List<Integer> nodeIds, long atLeastIndex) {
+                seeding.complete(null);
+                release.join();
+                return Optional.empty();
+            }
+        };
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try (RaftHost leader = start(members.get(0), new PlainLogMachine());
+                RaftHost joining = start(members.get(1), machine)) {
+            joining.joinGroup(GROUP, members.subList(0, 1), members.get(1).address());
+            RaftServerRpc rpc = leader.raftServer().getServerRpc();
+            rpc.addRaftPeers(PeerIds.peer(members.get(1)));
+            Future<?> installation = threads.submit(() -> rpc.installSnapshot(notification(members)));
+            seeding.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
+
+            Future<?> removal = threads.submit(() -> {
+                joining.removeGroup(GROUP);
+                return null;
+            });
+            try {
+                await().until(() -> refusesCalls(rpc));
+                assertThat(joining.groups()).contains(GROUP);
+            } finally {
+                release.complete(null);
+            }
+
+            assertThat(installation).succeedsWithin(DEADLINE);
+            assertThat(removal).succeedsWithin(DEADLINE);
+            assertThat(folder.resolve("2").resolve(GROUP.toString())).doesNotExist();
+        } finally {
+            threads.shutdown();
+        }
+    }
+
+    private RaftHost start(RaftMember member, PlainLogMachine machine) throws IOException {
+        Path directory = Files.createDirectory(folder.resolve(String.valueOf(member.nodeId())));
+        return RaftHost.start(
+                new RaftHost.Config(
+                        member.nodeId(), directory, member.address(), Duration.ofMillis(500), (reason, cause) -> {
+                            throw new AssertionError(reason, cause);
+                        }),
+                groupId -> machine);
+    }
+
+    private static InstallSnapshotRequestProto notification(List<RaftMember> members) {
+        var configuration = RaftConfigurationProto.newBuilder();
+        members.forEach(member -> configuration.addPeers(PeerIds.peer(member).getRaftPeerProto()));
+        return InstallSnapshotRequestProto.newBuilder()
+                .setServerRequest(envelope())
+                .setLeaderTerm(1)
+                .setNotification(InstallSnapshotRequestProto.NotificationProto.newBuilder()
+                        .setFirstAvailableTermIndex(TermIndex.valueOf(1, 10).toProto()))
+                .setLastRaftConfigurationLogEntryProto(
+                        LogEntryProto.newBuilder().setTerm(1).setIndex(5).setConfigurationEntry(configuration))
+                .build();
+    }
+
+    /** Sends an invalid append, which is rejected before it needs the replica's lock, and reads the reason. */
+    private static boolean refusesCalls(RaftServerRpc rpc) {
+        var invalid = AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(envelope())
+                .setLeaderTerm(-1);
+        return !String.valueOf(catchThrowable(() -> rpc.appendEntries(invalid.build())))
+                .contains("the term");
+    }
+
+    private static RaftRpcRequestProto.Builder envelope() {
+        return RaftRpcRequestProto.newBuilder()
+                .setRequestorId(PeerIds.of(1).toByteString())
+                .setReplyId(PeerIds.of(2).toByteString())
+                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(RaftGroupId.valueOf(GROUP)));
     }
 
     private static CompletableFuture<ByteBuffer> propose(RaftHost host, RaftMember alone) {

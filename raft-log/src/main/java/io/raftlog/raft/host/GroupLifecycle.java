@@ -5,15 +5,17 @@ import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.machine.RatisStateMachine;
 import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.raft.workaround.BoundedClose;
+import io.raftlog.raft.workaround.ClosingLeader;
 import io.raftlog.raft.workaround.ExpectedCloses;
 import io.raftlog.raft.workaround.NewReplicaVotes;
-import io.raftlog.raft.workaround.OpeningGroups;
+import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -33,7 +35,7 @@ final class GroupLifecycle {
     private final RaftServer server;
     private final AdminRequests requests;
     private final GatedGroups gate;
-    private final OpeningGroups opening;
+    private final PausedGroups paused;
     private final NewReplicaVotes newReplicas;
     private final ExpectedCloses closes;
     private final BoundedClose bounded;
@@ -42,14 +44,14 @@ final class GroupLifecycle {
             RaftServer server,
             AdminRequests requests,
             GatedGroups gate,
-            OpeningGroups opening,
+            PausedGroups paused,
             NewReplicaVotes newReplicas,
             ExpectedCloses closes,
             BoundedClose bounded) {
         this.server = server;
         this.requests = requests;
         this.gate = gate;
-        this.opening = opening;
+        this.paused = paused;
         this.newReplicas = newReplicas;
         this.closes = closes;
         this.bounded = bounded;
@@ -68,7 +70,7 @@ final class GroupLifecycle {
         if (isHosted(groupId)) {
             // Ratis still hosts the replica, but it has no configuration or closed itself after being removed. Reopen
             // it, keeping its votes.
-            close(groupId);
+            close(groupId, closes::expect);
             closes.cancelExpectation(groupId);
         }
         if (!gate.admit(groupId, history)) {
@@ -76,13 +78,13 @@ final class GroupLifecycle {
                     groupId, String.valueOf(gate.quarantined().get(groupId)));
         }
         newReplicas.opens(group.getGroupId(), history);
-        opening.begin(group.getGroupId());
+        paused.pause(group.getGroupId());
         try {
             requireSuccess(requests.add(group));
         } catch (AlreadyExistsException alreadyOpen) {
             return;
         } finally {
-            opening.end(group.getGroupId());
+            paused.resume(group.getGroupId());
             gate.abandon(groupId);
         }
     }
@@ -111,24 +113,42 @@ final class GroupLifecycle {
             throw new IOException("this node is stopping");
         }
         if (isHosted(groupId)) {
-            close(groupId);
+            close(groupId, closes::expect);
         }
     }
 
     /** Closes a group and deletes its Raft log, even if it is quarantined. Does nothing for an unknown group. */
     void remove(UUID groupId) throws IOException {
         if (isHosted(groupId)) {
-            closes.expectDeletion(groupId);
-            close(groupId);
+            close(groupId, closes::expectDeletion);
         }
         gate.discard(groupId);
     }
 
-    private void close(UUID groupId) throws IOException {
-        closes.expect(groupId);
+    /**
+     * Closes a group once its RPCs in flight have returned. If they do not return in time, the group stays open.
+     *
+     * @param expect registers the close in {@link #closes}
+     */
+    private void close(UUID groupId, Consumer<UUID> expect) throws IOException {
+        RaftGroupId group = RaftGroupId.valueOf(groupId);
+        paused.pause(group);
+        try {
+            paused.drain(group, bounded.timeout());
+            expect.accept(groupId);
+            closeDrained(groupId);
+        } finally {
+            paused.resume(group);
+        }
+    }
+
+    private void closeDrained(UUID groupId) throws IOException {
         Optional<UUID> closed = bounded.of("group " + groupId, () -> {
-            RatisStateMachine machine = machine(server.getDivision(RaftGroupId.valueOf(groupId)));
+            RaftServer.Division replica = server.getDivision(RaftGroupId.valueOf(groupId));
+            RatisStateMachine machine = machine(replica);
             requireSuccess(requests.remove(groupId));
+            // An election may still be writing its vote.
+            ClosingLeader.awaitCurrentEvent(replica);
             machine.logClosed();
             return groupId;
         });

@@ -30,7 +30,7 @@ import io.raftlog.raft.watchdog.Watchdog;
 import io.raftlog.raft.workaround.BoundedClose;
 import io.raftlog.raft.workaround.ExpectedCloses;
 import io.raftlog.raft.workaround.NewReplicaVotes;
-import io.raftlog.raft.workaround.OpeningGroups;
+import io.raftlog.raft.workaround.PausedGroups;
 import io.raftlog.raft.workaround.RatisErrors;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -128,7 +128,7 @@ public final class RaftHost implements AutoCloseable {
     private final LeadershipTransfers transfers;
     private final RaftPeers peers;
     private final ProposalRouter proposals = new ProposalRouter(this::raftServer);
-    private final OpeningGroups opening = new OpeningGroups();
+    private final PausedGroups paused = new PausedGroups();
     private final NewReplicaVotes newReplicas = new NewReplicaVotes();
     private final ExpectedCloses closes = new ExpectedCloses();
     private final BoundedClose bounded = new BoundedClose(CLOSE_TIMEOUT);
@@ -153,7 +153,7 @@ public final class RaftHost implements AutoCloseable {
                                 config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT),
                                 proposals::handle,
                                 this::confirmsVote,
-                                opening,
+                                paused,
                                 newReplicas,
                                 config.nodes())
                         .asParameters())
@@ -169,7 +169,7 @@ public final class RaftHost implements AutoCloseable {
         this.transfers = new LeadershipTransfers(requests);
         this.peers = new RaftPeers((PeerTransport) server.getServerRpc());
         this.membership = new RatisMembership(server, requests, transfers);
-        this.lifecycle = new GroupLifecycle(server, requests, gate, opening, newReplicas, closes, bounded);
+        this.lifecycle = new GroupLifecycle(server, requests, gate, paused, newReplicas, closes, bounded);
     }
 
     /**
@@ -300,8 +300,8 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Closes a group on this node and deletes its Raft log, even if it is quarantined. Does nothing for an unknown
-     * group. If Ratis does not close the group in time, the group stays in memory and its Raft log on disk until this
-     * node restarts.
+     * group. If an RPC of the group does not return in time, the call fails and may be repeated. If Ratis does not
+     * close the group in time, the group stays in memory and its Raft log on disk until this node restarts.
      */
     public void removeGroup(UUID groupId) throws IOException {
         lifecycle.remove(groupId);

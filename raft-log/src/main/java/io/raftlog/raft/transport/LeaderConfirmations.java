@@ -1,7 +1,7 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.raft.transport.CoalescedHeartbeat.Led;
-import io.raftlog.raft.workaround.OpeningGroups;
+import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.function.Predicate;
@@ -18,13 +18,13 @@ import org.apache.ratis.server.RaftServer;
  */
 final class LeaderConfirmations {
     private final RaftServer server;
-    private final OpeningGroups opening;
+    private final PausedGroups paused;
     private final Predicate<RaftServer.Division> postponeElection;
 
     /** @param postponeElection resets a replica's election timer; returns false if it is no longer a follower */
-    LeaderConfirmations(RaftServer server, OpeningGroups opening, Predicate<RaftServer.Division> postponeElection) {
+    LeaderConfirmations(RaftServer server, PausedGroups paused, Predicate<RaftServer.Division> postponeElection) {
         this.server = server;
-        this.opening = opening;
+        this.paused = paused;
         this.postponeElection = postponeElection;
     }
 
@@ -37,7 +37,7 @@ final class LeaderConfirmations {
     }
 
     private boolean follows(RaftPeerId leader, Led led) {
-        if (opening.contains(led.group())) {
+        if (paused.contains(led.group())) {
             return false;
         }
         try {

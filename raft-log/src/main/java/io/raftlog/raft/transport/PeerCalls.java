@@ -3,7 +3,7 @@ package io.raftlog.raft.transport;
 import io.raftlog.common.Futures;
 import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.NewReplicaVotes;
-import io.raftlog.raft.workaround.OpeningGroups;
+import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -29,6 +29,7 @@ import org.apache.ratis.thirdparty.com.google.common.util.concurrent.MoreExecuto
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.util.ProtoUtils;
+import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +48,7 @@ final class PeerCalls implements PeerListener.Handshakes {
     private final ProposalHandler proposals;
     private final DurableVotes votes;
     private final PeerMethods methods;
-    private final OpeningGroups opening;
+    private final PausedGroups paused;
     private final NewReplicaVotes newReplicas;
     private final Executor blockingExecutor;
     private final GroupCallQueues appends;
@@ -62,7 +63,7 @@ final class PeerCalls implements PeerListener.Handshakes {
             ProposalHandler proposals,
             DurableVotes votes,
             PeerMethods methods,
-            OpeningGroups opening,
+            PausedGroups paused,
             NewReplicaVotes newReplicas,
             Executor blockingExecutor) {
         this.server = server;
@@ -70,12 +71,12 @@ final class PeerCalls implements PeerListener.Handshakes {
         this.proposals = proposals;
         this.votes = votes;
         this.methods = methods;
-        this.opening = opening;
+        this.paused = paused;
         this.newReplicas = newReplicas;
         this.blockingExecutor = blockingExecutor;
         this.appends = new GroupCallQueues(blockingExecutor);
         this.installations = new GroupCallQueues(blockingExecutor);
-        this.leaders = new LeaderConfirmations(server, opening, ElectionTimers.create()::postpone);
+        this.leaders = new LeaderConfirmations(server, paused, ElectionTimers.create()::postpone);
     }
 
     @Override
@@ -132,12 +133,12 @@ final class PeerCalls implements PeerListener.Handshakes {
                 var request = RaftMessages.parse(RequestVoteRequestProto.parser(), payload);
                 RaftMessages.check(
                         request, admit(caller, request.getServerRequest()).getCurrentTerm());
-                yield runBlocking(() -> vote(request));
+                yield runBlocking(request.getServerRequest(), () -> vote(request));
             }
             case START_ELECTION -> {
                 var request = RaftMessages.parse(StartLeaderElectionRequestProto.parser(), payload);
                 admit(caller, request.getServerRequest());
-                yield runBlocking(() -> server.startLeaderElection(request));
+                yield runBlocking(request.getServerRequest(), () -> server.startLeaderElection(request));
             }
             case INSTALL_SNAPSHOT ->
                 reply(install(caller, RaftMessages.parse(InstallSnapshotRequestProto.parser(), payload)));
@@ -162,7 +163,7 @@ final class PeerCalls implements PeerListener.Handshakes {
      */
     private DivisionInfo admit(Handshake caller, RaftRpcRequestProto envelope) throws IOException {
         RaftMessages.checkEnvelope(envelope, caller.nodeId(), admission.ownId());
-        opening.check(envelope);
+        paused.check(groupOf(envelope));
         RaftServer.Division replica = server.getDivision(groupOf(envelope));
         admission.requireMember(caller, replica);
         if (replica.getInfo().getLifeCycleState().isClosingOrClosed()) {
@@ -199,10 +200,12 @@ final class PeerCalls implements PeerListener.Handshakes {
 
     private CompletableFuture<AppendEntriesReplyProto> appendNow(RaftGroupId group, AppendEntriesRequestProto append) {
         try {
-            if (append.getEntriesCount() > 0) {
-                ((AppendValidator) server.getDivision(group).getStateMachine()).validate(append);
-            }
-            return server.appendEntriesAsync(append);
+            return paused.run(group, () -> {
+                if (append.getEntriesCount() > 0) {
+                    ((AppendValidator) server.getDivision(group).getStateMachine()).validate(append);
+                }
+                return server.appendEntriesAsync(append);
+            });
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -241,20 +244,26 @@ final class PeerCalls implements PeerListener.Handshakes {
     private CompletableFuture<InstallSnapshotReplyProto> install(Handshake caller, InstallSnapshotRequestProto request)
             throws IOException {
         admit(caller, request.getServerRequest());
-        return installations.add(groupOf(request.getServerRequest()), () -> {
+        RaftGroupId group = groupOf(request.getServerRequest());
+        return installations.add(group, () -> {
             try {
-                // The group may have begun to close while the request waited.
-                DivisionInfo replica = admit(caller, request.getServerRequest());
-                InstallSnapshotRequestProto reduced = withoutHarmfulConfiguration(request);
-                RaftMessages.check(reduced, replica.getCurrentTerm());
-                if (reduced.hasLastRaftConfigurationLogEntryProto()) {
-                    requireNoConfigurationToApply(server.getDivision(groupOf(request.getServerRequest())));
-                }
-                return CompletableFuture.completedFuture(server.installSnapshot(reduced));
+                return CompletableFuture.completedFuture(paused.run(group, () -> installNow(caller, request)));
             } catch (IOException e) {
                 return CompletableFuture.failedFuture(e);
             }
         });
+    }
+
+    private InstallSnapshotReplyProto installNow(Handshake caller, InstallSnapshotRequestProto request)
+            throws IOException {
+        // The group may have closed itself while the request waited.
+        DivisionInfo replica = admit(caller, request.getServerRequest());
+        InstallSnapshotRequestProto reduced = withoutHarmfulConfiguration(request);
+        RaftMessages.check(reduced, replica.getCurrentTerm());
+        if (reduced.hasLastRaftConfigurationLogEntryProto()) {
+            requireNoConfigurationToApply(server.getDivision(groupOf(request.getServerRequest())));
+        }
+        return server.installSnapshot(reduced);
     }
 
     /**
@@ -297,16 +306,12 @@ final class PeerCalls implements PeerListener.Handshakes {
         return reply.thenApply(Frame.Payload::of);
     }
 
-    @FunctionalInterface
-    private interface BlockingCall {
-        MessageLite call() throws IOException;
-    }
-
-    private CompletableFuture<Frame.Payload> runBlocking(BlockingCall call) {
+    private CompletableFuture<Frame.Payload> runBlocking(
+            RaftRpcRequestProto envelope, CheckedSupplier<MessageLite, IOException> call) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return Frame.Payload.of(call.call());
+                        return Frame.Payload.of(paused.run(groupOf(envelope), call));
                     } catch (IOException e) {
                         throw new CompletionException(e);
                     }

@@ -4,7 +4,7 @@ import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.workaround.NewReplicaVotes;
-import io.raftlog.raft.workaround.OpeningGroups;
+import io.raftlog.raft.workaround.PausedGroups;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import org.apache.ratis.conf.Parameters;
@@ -34,7 +34,7 @@ public final class PeerRpcType implements RpcType {
             Duration heartbeatInterval,
             ProposalHandler proposals,
             DurableVotes votes,
-            OpeningGroups opening,
+            PausedGroups paused,
             NewReplicaVotes newReplicas,
             ClusterNodes nodes) {
         private static final String KEY = Settings.class.getName();

@@ -137,7 +137,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
                 settings.proposals(),
                 votes,
                 methods,
-                settings.opening(),
+                settings.paused(),
                 settings.newReplicas(),
                 blockingCalls);
     }

@@ -72,8 +72,8 @@ public final class RatisErrors extends AppenderBase<ILoggingEvent> implements Au
     }
 
     /**
-     * Whether the message is about a group that is being deleted, where an in-flight RPC or election may find the
-     * directory gone. A message contains either the group's UUID or Ratis' short form of its id.
+     * Whether the message is about a group that is being deleted, where a lost write is harmless.
+     * A message contains either the group's UUID or Ratis' short form of its id.
      */
     private boolean mentionsDeletedGroup(String message) {
         return closes.expectsDeletionOf(group -> message.contains(group.toString())

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.workaround.NewReplicaVotes;
-import io.raftlog.raft.workaround.OpeningGroups;
+import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
@@ -128,14 +128,14 @@ class DurableVotesTest {
                 Duration.ofSeconds(1),
                 (nodeId, payload) -> new CompletableFuture<>(),
                 votes,
-                new OpeningGroups(),
+                new PausedGroups(),
                 new NewReplicaVotes(),
                 FakeServer.CLUSTER);
         return new PeerTransport(new PeerRpcType(), settings, server);
     }
 
     private PeerCalls calls(DurableVotes deciding) {
-        return FakeServer.calls(server, deciding, new OpeningGroups(), Runnable::run);
+        return FakeServer.calls(server, deciding, new PausedGroups(), Runnable::run);
     }
 
     private RequestVoteReplyProto replyTo(RequestVoteRequestProto request) throws Exception {

@@ -3,7 +3,7 @@ package io.raftlog.raft.transport;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.workaround.NewReplicaVotes;
-import io.raftlog.raft.workaround.OpeningGroups;
+import io.raftlog.raft.workaround.PausedGroups;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +61,7 @@ final class FakeServer {
     }
 
     /** Dispatches calls to a server that handles no proposals and no methods. */
-    static PeerCalls calls(RaftServer server, DurableVotes votes, OpeningGroups opening, Executor executor) {
+    static PeerCalls calls(RaftServer server, DurableVotes votes, PausedGroups paused, Executor executor) {
         var admission = new PeerAdmission(CLUSTER, server);
         return new PeerCalls(
                 server,
@@ -69,7 +69,7 @@ final class FakeServer {
                 (nodeId, payload) -> new CompletableFuture<>(),
                 votes,
                 new PeerMethods(new Peers(PeerRoutes.DIRECT, admission), admission),
-                opening,
+                paused,
                 new NewReplicaVotes(),
                 executor);
     }

@@ -3,7 +3,7 @@ package io.raftlog.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.raft.transport.CoalescedHeartbeat.Led;
-import io.raftlog.raft.workaround.OpeningGroups;
+import io.raftlog.raft.workaround.PausedGroups;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -26,9 +26,9 @@ class LeaderConfirmationsTest {
     private final Set<RaftGroupId> candidates = new HashSet<>();
     private final RaftServer server =
             FakeServer.of(TERM, candidates::contains, group -> false, append -> new CompletableFuture<>());
-    private final OpeningGroups opening = new OpeningGroups();
+    private final PausedGroups paused = new PausedGroups();
     private final List<RaftServer.Division> postpone = new ArrayList<>();
-    private final LeaderConfirmations confirmations = new LeaderConfirmations(server, opening, postpone::add);
+    private final LeaderConfirmations confirmations = new LeaderConfirmations(server, paused, postpone::add);
 
     @Test
     void aFollowerOfThisLeaderInThisTermConfirmsAndResetsItsTimeout() {
@@ -53,7 +53,7 @@ class LeaderConfirmationsTest {
     @Test
     void aReplicaWithoutALeaderOrBeingOpenedConfirmsNone() {
         candidates.add(ONE);
-        opening.begin(OTHER);
+        paused.pause(OTHER);
 
         assertThat(confirm(FakeServer.LEADER, new Led(ONE, TERM), new Led(OTHER, TERM)))
                 .isEqualTo(bits());

@@ -4,7 +4,7 @@ import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftlog.raft.workaround.OpeningGroups;
+import io.raftlog.raft.workaround.PausedGroups;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -61,7 +61,7 @@ class PeerCallsTest {
     private final CountDownLatch electionStops = new CountDownLatch(1);
     private final RaftServer server = FakeServer.of(TERM, candidates::contains, closing::contains, this::append);
     private final PeerCalls calls =
-            FakeServer.calls(server, (voting, term, votedFor) -> true, new OpeningGroups(), threads);
+            FakeServer.calls(server, (voting, term, votedFor) -> true, new PausedGroups(), threads);
 
     @AfterEach
     void stop() {
@@ -144,7 +144,7 @@ class PeerCallsTest {
         var recording = FakeServer.calls(
                 server,
                 (voting, term, votedFor) -> true,
-                new OpeningGroups(),
+                new PausedGroups(),
                 task -> threads.execute(() -> {
                     handled.add(Thread.currentThread());
                     task.run();
@@ -234,7 +234,7 @@ class PeerCallsTest {
                             return InstallSnapshotReplyProto.getDefaultInstance();
                         }),
                 (voting, term, votedFor) -> true,
-                new OpeningGroups(),
+                new PausedGroups(),
                 executor);
     }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.workaround.NewReplicaVotes;
-import io.raftlog.raft.workaround.OpeningGroups;
+import io.raftlog.raft.workaround.PausedGroups;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -194,7 +194,7 @@ class PeerTransportTest {
                 Duration.ofSeconds(10),
                 (nodeId, payload) -> new CompletableFuture<>(),
                 (group, term, votedFor) -> true,
-                new OpeningGroups(),
+                new PausedGroups(),
                 new NewReplicaVotes(),
                 FakeServer.CLUSTER);
         return new PeerTransport(new PeerRpcType(), settings, server);
