@@ -48,6 +48,11 @@ final class LogAccess {
         exclusively(maintenanceLock, () -> change(work));
     }
 
+    /** Runs an action while the log cannot be closed. A failure of the action leaves the log usable. */
+    void whileOpen(Work work) throws IOException {
+        exclusively(maintenanceLock, work);
+    }
+
     /**
      * Acquires both locks, marks the log as closed and runs {@code last}. Does nothing if the log is already closed.
      */

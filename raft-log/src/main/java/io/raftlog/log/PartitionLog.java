@@ -300,6 +300,15 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
+     * Replaces a file in the log's directory atomically and durably. A failure leaves the log usable.
+     *
+     * @throws LogClosedException if the log is closed, because its directory may belong to another log by then
+     */
+    public void replaceFile(String name, ByteBuffer content) throws IOException {
+        access.whileOpen(() -> disk.replace(directory.resolve(name), content));
+    }
+
+    /**
      * Replaces contiguous sealed segments by a cleaned one. A crash leaves either all the old segments or the cleaned
      * one.
      *

@@ -1,7 +1,9 @@
 package io.raftlog.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.raftlog.log.KeyedLog.Entry;
@@ -290,6 +292,34 @@ class LogCleanerTest {
 
         assertThat(ended[0]).as("one task in each pass").isEqualTo(2);
         assertThat(KeyedLog.entries(log)).extracting(Entry::offset).containsExactly(1L, 2L);
+    }
+
+    /** A seed or another replica may take the directory of a closed log, and the mark would not match its records. */
+    @Test
+    void aLogThatIsClosedAtAnyStepGetsNoCompactionMark() throws IOException {
+        for (int step = 0; ; step++) {
+            Path own = directory.resolve("step-" + step);
+            PartitionLog log = PartitionLog.open(own, SETTINGS, disk);
+            // A batch that is read on a bulk thread, and that compaction does not change.
+            put(log, "a", "v".repeat(RecordBatch.DEFAULT_MAX_BYTES));
+            log.roll();
+            int[] tasksBeforeClose = {step};
+            LogCleaner closing = new LogCleaner(10_000, bytes -> true, task -> {
+                task.run();
+                if (tasksBeforeClose[0]-- == 0) {
+                    assertThatCode(log::close).doesNotThrowAnyException();
+                }
+            });
+
+            Throwable failure = catchThrowable(() -> closing.clean(log, 1, 0, 0));
+
+            assertThat(disk.list(own).contains("compaction.mark")).isEqualTo(!log.isClosed());
+            if (!log.isClosed()) {
+                assertThat(step).isPositive();
+                return;
+            }
+            assertThat(failure).isInstanceOfAny(CleaningStoppedException.class, LogClosedException.class);
+        }
     }
 
     private PartitionLog open() throws IOException {

@@ -1,13 +1,12 @@
 package io.raftlog.log.compaction;
 
 import io.raftlog.log.CompactionProgress;
+import io.raftlog.log.PartitionLog;
 import io.raftlog.log.disk.CorruptLogException;
-import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,10 +19,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * The file is only an optimization: without it the whole log is compacted again, with the same result.
- *
- * @param directory the log's directory
  */
-record CompactionMark(Disk disk, Path directory) {
+record CompactionMark(PartitionLog log) {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionMark.class);
     private static final String NAME = "compaction.mark";
     private static final int MAGIC = 0x524C434D;
@@ -32,11 +29,11 @@ record CompactionMark(Disk disk, Path directory) {
 
     /** The stored progress; {@link CompactionProgress#NONE} if the file is missing or damaged. */
     CompactionProgress read() throws IOException {
-        if (!disk.list(directory).contains(NAME)) {
+        if (!log.disk().list(log.directory()).contains(NAME)) {
             return CompactionProgress.NONE;
         }
         ByteBuffer bytes = ByteBuffer.allocate(BYTES);
-        try (DiskFile file = disk.open(path())) {
+        try (DiskFile file = log.disk().open(path())) {
             file.read(bytes, 0);
         }
         bytes.flip();
@@ -59,18 +56,11 @@ record CompactionMark(Disk disk, Path directory) {
                 .putLong(progress.firstDirtyOffset())
                 .putLong(progress.earliestDeleteHorizonMs());
         bytes.putInt(crcOf(bytes)).flip();
-        Path temporary = Disk.temporary(path());
-        disk.delete(temporary);
-        try (DiskFile file = disk.create(temporary)) {
-            file.write(List.of(bytes), 0);
-            file.force();
-        }
-        disk.rename(temporary, path());
-        disk.syncDirectory(directory);
+        log.replaceFile(NAME, bytes);
     }
 
     private Path path() {
-        return directory.resolve(NAME);
+        return log.directory().resolve(NAME);
     }
 
     private static int crcOf(ByteBuffer bytes) {

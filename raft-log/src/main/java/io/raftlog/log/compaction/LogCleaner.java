@@ -59,7 +59,7 @@ public final class LogCleaner {
 
     /** Reads the log's compaction progress from disk. */
     public static CompactionProgress progressOf(PartitionLog log) throws IOException {
-        CompactionProgress saved = new CompactionMark(log.disk(), log.directory()).read();
+        CompactionProgress saved = new CompactionMark(log).read();
         return saved.firstDirtyOffset() > log.endOffset() ? CompactionProgress.NONE : saved;
     }
 
@@ -95,7 +95,7 @@ public final class LogCleaner {
         }
         CompactionProgress after = new CompactionProgress(keysEnd, cleaning.earliestDeleteHorizonMs());
         if (!after.equals(before)) {
-            new CompactionMark(log.disk(), log.directory()).write(after);
+            new CompactionMark(log).write(after);
         }
         return new CleaningResult(
                 after,

@@ -3,7 +3,6 @@ package io.raftlog.log.disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
@@ -49,15 +48,7 @@ public final class ChecksummedFile {
      * requires.
      */
     public void write(int format, ByteBuffer content) throws IOException {
-        Path directory = directory();
-        Path temporary = Disk.temporary(path);
-        disk.delete(temporary);
-        try (DiskFile file = disk.create(temporary)) {
-            file.write(List.of(framed(magic, format, content)), 0);
-            file.force();
-        }
-        disk.rename(temporary, path);
-        disk.syncDirectory(directory);
+        disk.replace(path, framed(magic, format, content));
     }
 
     /** Returns the complete file image for this content: header, content and checksum. */

@@ -1,8 +1,10 @@
 package io.raftlog.log.disk;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The file operations of a partition log. An interface, so that tests can use a disk that fails, or that loses unforced
@@ -14,6 +16,18 @@ public interface Disk {
     /** Returns the temporary path under which a file is written before it is renamed. */
     static Path temporary(Path file) {
         return file.resolveSibling(file.getFileName() + ".tmp");
+    }
+
+    /** Replaces a file's content; durable when this returns. After a failure the file has the old or the new content. */
+    default void replace(Path file, ByteBuffer content) throws IOException {
+        Path temporary = temporary(file);
+        delete(temporary);
+        try (DiskFile created = create(temporary)) {
+            created.write(List.of(content), 0);
+            created.force();
+        }
+        rename(temporary, file);
+        syncDirectory(Objects.requireNonNull(file.getParent()));
     }
 
     /** Creates the directory and its missing parents, durably. Does nothing if it exists. */

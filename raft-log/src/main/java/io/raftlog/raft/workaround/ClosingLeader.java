@@ -25,13 +25,10 @@ public final class ClosingLeader {
         }
     }
 
-    /**
-     * Waits for the leader's or the candidate's event in progress. Call it once that role is marked as stopped, so that
-     * no other event starts.
-     */
+    /** Waits for the event in progress. Call it once the leader is marked as stopped, so that no other event starts. */
     public static void awaitCurrentEvent(RaftServer.Division division) {
         synchronized (division) {
-            // The role's thread holds this lock while it checks that it is still running, and during the event.
+            // The event thread holds this lock while it checks that it still leads, and during the event.
         }
     }
 }
