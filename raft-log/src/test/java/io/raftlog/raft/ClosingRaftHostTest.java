@@ -2,11 +2,14 @@ package io.raftlog.raft;
 
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftlog.raft.host.RaftHost;
 import io.raftlog.raft.transport.PeerIds;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,12 +23,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.ProtoUtils;
@@ -96,6 +101,42 @@ class ClosingRaftHostTest {
         } finally {
             threads.shutdown();
         }
+    }
+
+    @Test
+    @Slow("a close that times out")
+    void aGroupIsNotReopenedWhileTheElectionOfItsPreviousReplicaIsWriting() throws Exception {
+        List<RaftMember> members = LoopbackMembers.of(2);
+        try (RaftHost host = start(members.get(0), new PlainLogMachine())) {
+            host.addGroup(GROUP, members);
+            RaftServer.Division replica = host.raftServer().getDivision(RaftGroupId.valueOf(GROUP));
+            var election = (AtomicReference<?>) field(field(replica, "role"), "leaderElection");
+
+            await().atMost(DEADLINE.multipliedBy(2)).until(() -> {
+                Object current = election.get();
+                if (current == null) {
+                    return false;
+                }
+                // An election holds this lock while it writes its vote.
+                synchronized (field(current, "server")) {
+                    if (!current.equals(election.get())) {
+                        return false;
+                    }
+                    assertThatThrownBy(() -> host.removeGroup(GROUP)).hasMessageContaining("did not close");
+                    assertThatThrownBy(() -> host.addGroup(GROUP, members)).hasMessageContaining("still closing");
+                    return true;
+                }
+            });
+
+            await().ignoreException(IOException.class).untilAsserted(() -> host.addGroup(GROUP, members));
+            assertThat(host.groups()).contains(GROUP);
+        }
+    }
+
+    private static Object field(Object owner, String name) throws ReflectiveOperationException {
+        Field field = owner.getClass().getDeclaredField(name);
+        field.setAccessible(true);
+        return field.get(owner);
     }
 
     private RaftHost start(RaftMember member, PlainLogMachine machine) throws IOException {

@@ -5,7 +5,7 @@ import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.machine.RatisStateMachine;
 import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.raft.workaround.BoundedClose;
-import io.raftlog.raft.workaround.ClosingLeader;
+import io.raftlog.raft.workaround.ClosingCandidate;
 import io.raftlog.raft.workaround.ExpectedCloses;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,6 +40,8 @@ final class GroupLifecycle {
     private final NewReplicaVotes newReplicas;
     private final ExpectedCloses closes;
     private final BoundedClose bounded;
+    /** The groups whose close has begun and not ended. Ratis stops listing a group as soon as its close begins. */
+    private final Set<UUID> closing = ConcurrentHashMap.newKeySet();
 
     GroupLifecycle(
             RaftServer server,
@@ -63,6 +66,7 @@ final class GroupLifecycle {
      * @throws GroupQuarantinedException if this node's replica must not vote
      */
     synchronized void open(UUID groupId, RaftGroup group, ReplicaHistory history) throws IOException {
+        requireNotClosing(groupId);
         closes.cancelExpectation(groupId);
         if (openGroups().contains(groupId)) {
             return;
@@ -112,6 +116,7 @@ final class GroupLifecycle {
         if (closes.expectsAll()) {
             throw new IOException("this node is stopping");
         }
+        requireNotClosing(groupId);
         if (isHosted(groupId)) {
             close(groupId, closes::expect);
         }
@@ -132,32 +137,44 @@ final class GroupLifecycle {
      */
     private void close(UUID groupId, Consumer<UUID> expect) throws IOException {
         RaftGroupId group = RaftGroupId.valueOf(groupId);
+        requireNotClosing(groupId);
         paused.pause(group);
         try {
             paused.drain(group, bounded.timeout());
             expect.accept(groupId);
-            closeDrained(groupId);
+            closing.add(groupId);
+            if (bounded.of("group " + groupId, () -> closeDrained(group)).isEmpty()) {
+                throw new IOException("group " + groupId + " did not close within "
+                        + bounded.timeout().toSeconds() + " s");
+            }
         } finally {
             paused.resume(group);
         }
     }
 
-    private void closeDrained(UUID groupId) throws IOException {
-        Optional<UUID> closed = bounded.of("group " + groupId, () -> {
-            RaftServer.Division replica = server.getDivision(RaftGroupId.valueOf(groupId));
+    /** Runs on a thread of its own, which continues after a timeout. */
+    private RaftGroupId closeDrained(RaftGroupId group) throws IOException, ReflectiveOperationException {
+        try {
+            RaftServer.Division replica = server.getDivision(group);
             RatisStateMachine machine = machine(replica);
-            requireSuccess(requests.remove(groupId));
-            // An election may still be writing its vote.
-            ClosingLeader.awaitCurrentEvent(replica);
+            ClosingCandidate candidate = ClosingCandidate.of(replica);
+            requireSuccess(requests.remove(group.getUuid()));
+            candidate.awaitCurrentWrite();
             machine.logClosed();
-            return groupId;
-        });
-        if (closed.isEmpty()) {
-            throw new IOException("group " + groupId + " did not close within "
-                    + bounded.timeout().toSeconds() + " s");
+            newReplicas.closed(group);
+            ((PeerTransport) server.getServerRpc()).forget(group.getUuid());
+            return group;
+        } finally {
+            closing.remove(group.getUuid());
         }
-        newReplicas.closed(RaftGroupId.valueOf(groupId));
-        ((PeerTransport) server.getServerRpc()).forget(groupId);
+    }
+
+    /** A replica whose close has timed out may still write to its directory, so no other replica may use it. */
+    private void requireNotClosing(UUID groupId) throws IOException {
+        if (closing.contains(groupId)) {
+            throw new IOException("the previous replica of group " + groupId
+                    + " is still closing; if this persists, restart the node");
+        }
     }
 
     private static RatisStateMachine machine(RaftServer.Division division) {

@@ -300,8 +300,8 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Closes a group on this node and deletes its Raft log, even if it is quarantined. Does nothing for an unknown
-     * group. If an RPC of the group does not return in time, the call fails and may be repeated. If Ratis does not
-     * close the group in time, the group stays in memory and its Raft log on disk until this node restarts.
+     * group. If the group does not close in time, the call fails and may be repeated. The group cannot be opened
+     * again until that close has ended.
      */
     public void removeGroup(UUID groupId) throws IOException {
         lifecycle.remove(groupId);

@@ -1,0 +1,40 @@
+package io.raftlog.raft.workaround;
+
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.server.RaftServer;
+
+/**
+ * Ensures that no election writes to a replica's directory once the replica has closed.
+ *
+ * <p>Defect: closing does not wait for the election's thread. That thread writes the term and the vote under a lock of
+ * its own, not under the replica's.
+ * Ratis 3.3.0 · Upstream: caused by RATIS-1995, no fix found · Test: {@code ClosingRaftHostTest}
+ */
+public final class ClosingCandidate {
+    private final Object electionLock;
+
+    private ClosingCandidate(Object electionLock) {
+        this.electionLock = electionLock;
+    }
+
+    /**
+     * Prevents further elections of a replica. Call it before the close, which drops the current election.
+     *
+     * @throws ReflectiveOperationException if this version of Ratis is not supported
+     */
+    public static ClosingCandidate of(RaftServer.Division replica) throws ReflectiveOperationException {
+        synchronized (replica) {
+            Object role = RatisInternals.get(replica, "role");
+            RatisInternals.call(role, "setLeaderElectionPause", true);
+            Object election = ((AtomicReference<?>) RatisInternals.get(role, "leaderElection")).get();
+            return new ClosingCandidate(election == null ? new Object() : RatisInternals.get(election, "server"));
+        }
+    }
+
+    /** Waits for the election's write in progress. Call it after the close, so that no other write starts. */
+    public void awaitCurrentWrite() {
+        synchronized (electionLock) {
+            // The election holds this lock while it checks that the replica is open, and during the write.
+        }
+    }
+}
