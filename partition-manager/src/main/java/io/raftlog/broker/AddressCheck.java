@@ -37,7 +37,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe. Probes block, so the two kinds of check run on separate threads.
  */
 final class AddressCheck {
-    /** Each node pings the nodes that it reaches, so that they know that it runs and which ports it has. */
+    /** A ping tells the receiver that the sender is running, and which ports the sender has. */
     private static final PeerPort.Method<Ping, Empty> PING =
             new PeerPort.Method<>("ping", Ping.parser(), Empty.parser());
 
@@ -94,7 +94,7 @@ final class AddressCheck {
         return findings.notices(admitted);
     }
 
-    /** Probes the Raft ports of all nodes, and pings the nodes that respond. Returns the delay before the next check. */
+    /** Probes the Raft ports of all nodes, and pings those that respond. Returns the delay before the next check. */
     Duration checkRaftPorts() {
         findings.setMembers(consensus.metadata().members());
         Ping ping = encode(findings.report());
@@ -111,7 +111,8 @@ final class AddressCheck {
 
     /**
      * Returns a node's new Raft address if the node has moved to another host. The Raft groups keep the original
-     * address, so the new host is taken from the client address. A ping has that address before the metadata does.
+     * address, so the new host is taken from the client address. The client address in a ping is preferred, because the
+     * metadata is updated later.
      */
     private Optional<NodeAddress> movedTo(NodePort raft) {
         return findings.clientAddress(raft.nodeId())
@@ -153,7 +154,7 @@ final class AddressCheck {
         }
     }
 
-    /** The reason may contain text that an unknown program has sent. */
+    /** Sanitizes the reason, because it may contain text that an unknown program has sent. */
     private static Optional<Fault> fault(Cause cause, String reason) {
         return Optional.of(new Fault(cause, Names.printable(reason)));
     }

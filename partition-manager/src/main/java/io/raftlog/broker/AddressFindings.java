@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /**
  * Decides which advertised addresses this node probes, and turns the results and the pings of other nodes into notices.
  *
- * <p>A failed probe of another node counts only if that node has sent a ping since the previous one failed. So a node
+ * <p>A failed probe of another node counts only if that node has sent a ping since the previous failed probe. So a node
  * that is down or restarting causes no notice.
  *
  * <p>This class performs no I/O and reads no clock. Thread-safe.
@@ -47,10 +47,10 @@ final class AddressFindings {
         UNREACHABLE(2),
         /** Another node responds at the address. */
         WRONG_NODE(2),
-        /** The connection gave no valid response in time. Overload can cause this, so it must last longer. */
+        /** No valid response arrived in time. Overload can cause a timeout, so more confirmations are required. */
         NO_RESPONSE(5);
 
-        /** How many further probes must fail in the same way. */
+        /** How many further probes must fail with the same cause before the fault is reported. */
         private final int minConfirmations;
 
         Cause(int minConfirmations) {
@@ -65,7 +65,7 @@ final class AddressFindings {
         /** The repetitions of the fault while the port's node was running. */
         int confirmations;
 
-        /** The number of these probes since the node's last ping. */
+        /** The number of failed probes since the last ping from the port's node. */
         int probesWithoutPing = 1;
 
         Failure(Fault fault) {
@@ -144,8 +144,8 @@ final class AddressFindings {
     }
 
     /**
-     * A loopback address leads to a different place on each machine, and a node that is reached through a tunnel need
-     * not be reachable directly.
+     * Whether this node should be able to reach another node's port. Loopback addresses are excluded, because they are
+     * local to each machine. Nodes behind a tunnel are excluded, because they need not be reachable directly.
      */
     private boolean isMeantForPeers(NodePort port) {
         NodeAddress known = raftAddress(port);
@@ -228,7 +228,7 @@ final class AddressFindings {
     }
 
     /**
-     * An address on the host of its node's Raft port is in the network that the nodes share, so it must work from here.
+     * If a port has the same host as its node's Raft port, it is in the nodes' shared network and must be reachable.
      * Any other address may work only for clients: a container often cannot reach its own published port.
      */
     private Severity severity(NodePort port, Fault fault) {

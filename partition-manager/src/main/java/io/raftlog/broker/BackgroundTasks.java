@@ -108,7 +108,7 @@ final class BackgroundTasks implements AutoCloseable {
         AddressCheck addresses = new AddressCheck(node, consensus, serving);
         CompletableFuture<Void> admitted = registration.outcome();
         node.notices().add(() -> addresses.notices(admitted.isDone()));
-        // Until the node is admitted, the address check names the nodes that it waits for.
+        // Lost contact is reported only after admission. Until then, the address check reports the unreachable nodes.
         node.notices()
                 .add(() ->
                         admitted.isDone() ? consensus.majority().lost().stream().toList() : List.of());

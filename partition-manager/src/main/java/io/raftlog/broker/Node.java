@@ -107,8 +107,8 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Whether the node has stopped only to be started again. A recovery of the metadata from a lost majority needs
-     * that, and the caller must do it.
+     * Whether the caller must start the stopped node again. A node needs a restart after the metadata has been
+     * recovered from a lost majority.
      */
     public boolean needsRestart() {
         return recovery.ended().isDone() && !recovery.ended().isCompletedExceptionally() && !closed;
@@ -230,7 +230,7 @@ public final class Node implements AutoCloseable {
         tasks.stopBalancing();
         try {
             // Keep serving during the handover, so that clients are redirected to the new leaders.
-            // A node that has left its generation reaches no successor.
+            // Skip the handover if a recovery has fenced this node or requires its restart: no successor is reachable.
             if (!recovery.ended().isDone()) {
                 handover.handOverBeforeStop(HANDOVER_TIMEOUT);
             }

@@ -68,7 +68,7 @@ record NodeContext(
                 resources);
     }
 
-    /** Shows the use of a share of the heap in the metrics. {@code usedBytes} must be thread-safe, and must not block. */
+    /** Exports the usage of a heap share as a metric. {@code usedBytes} must be thread-safe, and must not block. */
     void measure(HeapShare share, LongSupplier usedBytes) {
         measure(share, share.bytes(), usedBytes);
     }

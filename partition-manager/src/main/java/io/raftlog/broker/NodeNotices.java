@@ -30,7 +30,7 @@ final class NodeNotices {
         sources.add(source);
     }
 
-    /** Adds a source whose notices explain the others. Refusals name only the first notice. */
+    /** Adds a source of root causes. Its notices are listed first, because a refusal names only the first notice. */
     void addFirst(Supplier<List<StatusNotice>> source) {
         sources.add(0, source);
     }

@@ -57,8 +57,9 @@ record Recovery(
     }
 
     /**
-     * Must be called when the node is registered, before it serves clients. Blocks for up to two seconds. Nodes that
-     * were lost can register with each other, so this is the last chance to find the recovered cluster.
+     * Must be called when the node is registered, before it serves clients. Blocks for up to two seconds. Nodes that a
+     * recovery has excluded can still form a quorum and register with each other. This call is the last chance for such
+     * a node to reach the recovered cluster and be fenced.
      */
     void registered() {
         check.callAll();

@@ -228,7 +228,7 @@ record Serving(
         var routing = new Routing(config.nodeId(), storage.replicas(), metadata, shared.leaders());
         var producerIds = new ProducerIds(config.nodeId(), metadata);
         long requestBytes = node.budgets().requests().capacity();
-        // Producers get BUSY before the requests' memory is exhausted, which would pause their whole connection.
+        // The limit is below the request pool's capacity, so producers get BUSY before a full pool pauses connections.
         var inFlight = new InFlightLimit(requestBytes - requestBytes / 4);
         var validation = new BatchValidation(threads.codecs(), threads.bulk(), HeapShare.RECOMPRESSION.bytes());
         node.measure(HeapShare.RECOMPRESSION, validation::growthBytes);

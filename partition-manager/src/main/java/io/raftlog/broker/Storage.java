@@ -63,7 +63,7 @@ record Storage(
                 Executors.newFixedThreadPool(MAX_SEED_DOWNLOADS, DaemonThreads.numbered("raftlog-seeds"));
         node.resources().add(downloads::shutdown);
         var files = new FileCache(OpenFileLimit.now().sealedSegments());
-        // The other half of the share is for the segments themselves.
+        // The indexes get half of the heap share. The other half is for the segment objects.
         var indexes = new IndexBudget(HeapShare.SEGMENTS.bytes() / 2);
         var state = new ReplicaStateLimits(
                 config.limits().producersPerPartition(),

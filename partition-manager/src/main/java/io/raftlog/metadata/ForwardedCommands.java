@@ -12,7 +12,7 @@ import io.raftlog.metadata.v1.TransactionChange;
  * values that no correct node proposes.
  */
 public final class ForwardedCommands {
-    /** The most changes in one command. Each has a reply, which every replica builds. */
+    /** The maximum number of changes in one command. Every replica builds a reply for each change. */
     public static final int MAX_TRANSACTION_CHANGES = 1_000;
 
     private static final int MAX_REPLICA_LIMIT_LENGTH = 1_000;
@@ -65,14 +65,15 @@ public final class ForwardedCommands {
                 !change.hasReplaceMetadataReplica()
                         || change.getReplaceMetadataReplica().getNodeId() == nodeId,
                 "a node can replace only its own replica");
-        // Only a takeover appends this command. It would fence every transactional producer, whatever its plan.
+        // A command with metadata_lost is appended only by a takeover, and is never forwarded. It fences every
+        // transactional producer, even if its plan does not apply.
         require(!change.getRecover().getMetadataLost(), "the metadata group has its majority");
     }
 
     private static void validate(ChangeTransactions command) {
         require(command.getChangesCount() <= MAX_TRANSACTION_CHANGES, "the command has too many changes");
         for (TransactionChange change : command.getChangesList()) {
-            // No partition accepts the markers of such a producer, so its transactions could never end.
+            // No partition accepts the markers of a negative producer id, so its transactions could never end.
             require(change.getBegin().getNewProducerId() >= 0, "a producer id is negative");
         }
     }

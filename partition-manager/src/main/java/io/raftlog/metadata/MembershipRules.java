@@ -52,7 +52,7 @@ final class MembershipRules {
     }
 
     private Decision moveReplicas(List<Move> requested) {
-        // Each move copies the membership, so the number of partitions must bound the number of moves.
+        // Each move copies the membership. Refusing duplicates bounds that cost by the number of partitions.
         Set<PartitionId> moved = new HashSet<>();
         for (Move move : requested) {
             PartitionId partition = PartitionIds.fromProto(move.getPartition());

@@ -150,7 +150,7 @@ final class MetadataDraft {
         change(it -> it.addBlank(larger, topic.partitions().size()));
     }
 
-    /** Deletes a topic. Its id may displace that of the earliest deletion. */
+    /** Deletes a topic and remembers its id. Beyond {@link #MAX_DELETED_TOPICS}, the oldest id is evicted. */
     void delete(RegisteredTopic topic) {
         topics.remove(topic.name());
         Set<UUID> latest = new LinkedHashSet<>(deletedTopics);

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Computes the metadata that a replica would have if its whole Raft log were committed. Without a majority nothing is
- * committed, so a restarted node knows only its snapshot, and may know nothing.
+ * Computes the metadata that a replica would have if its whole Raft log were committed. A recovery needs this, because
+ * a node that restarts without a majority applies no entries. That node has only its snapshot, if any.
  */
 public final class MetadataReplay {
 
@@ -39,7 +39,7 @@ public final class MetadataReplay {
                 new MetadataSnapshot(new EntryPosition(0, 0), image, GroupLogImage.EMPTY)));
     }
 
-    /** Returns the metadata of a survey, which is empty if the node has no replica of it. */
+    /** Returns the metadata in a survey; the empty image if the node has no metadata replica. */
     public static MetadataImage imageOf(NodeSurvey survey) {
         return survey.getImage().isEmpty()
                 ? MetadataImage.EMPTY

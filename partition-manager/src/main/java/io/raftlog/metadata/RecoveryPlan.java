@@ -39,7 +39,10 @@ import java.util.stream.Stream;
  */
 public final class RecoveryPlan {
 
-    /** A recovery raises terms by more than this. Lost nodes are assumed to hold fewer elections without survivors. */
+    /**
+     * A recovery raises terms by more than this. The lost nodes are assumed to hold fewer elections than this on their
+     * own, so that their terms stay lower.
+     */
     public static final long TERM_GAP = 1_000_000;
 
     private static final int ID_LENGTH = 8;
@@ -74,7 +77,7 @@ public final class RecoveryPlan {
     private final List<Takeover> takeovers = new ArrayList<>();
     private final List<ReplicaOfNode> abandoned = new ArrayList<>();
 
-    /** The replicas that would affect the plan if they were open: the name of one for each node. */
+    /** By node, the name of one closed replica that could affect the plan if it were open. */
     private final NavigableMap<Integer, String> closed = new TreeMap<>();
 
     private RecoveryPlan(Map<Integer, NodeSurvey> surveys, int metadataSource, MetadataImage image) {
@@ -133,7 +136,10 @@ public final class RecoveryPlan {
         }
     }
 
-    /** Rounds the term, so that an election in some group does not change the plan of a repeated command. */
+    /**
+     * Returns the term in which the recovered groups continue. It is rounded to a multiple of {@link #TERM_GAP}, so
+     * that an election does not change the plan when the operator repeats the command.
+     */
     private long nextTerm() {
         long highest = 0;
         for (NodeSurvey survey : survivors.values()) {
@@ -143,7 +149,8 @@ public final class RecoveryPlan {
                 highest = Math.max(highest, replica.getTerm());
             }
         }
-        // The winner of an interrupted recovery may return with its generation, which must not fence this one.
+        // The winner of an interrupted recovery may return in the prepared generation. The new generation must be equal
+        // or higher, or that node would fence the survivors.
         long prepared = survivors.values().stream()
                 .mapToLong(NodeSurvey::getPreparedGeneration)
                 .max()
@@ -156,7 +163,10 @@ public final class RecoveryPlan {
         return (highest / TERM_GAP + 2) * TERM_GAP;
     }
 
-    /** Whether a recovery may lie between two terms of a group. Each one continues at a multiple of the gap. */
+    /**
+     * Whether a recovery may lie between two terms of a group. Every recovery continues at a multiple of
+     * {@link #TERM_GAP}.
+     */
     public static boolean isBetween(long earlierTerm, long laterTerm) {
         return earlierTerm / TERM_GAP < laterTerm / TERM_GAP;
     }
@@ -176,7 +186,7 @@ public final class RecoveryPlan {
 
     private void plan(RegisteredTopic topic, PartitionId id, List<Integer> assigned) {
         SortedMap<Integer, ReplicaSurvey> usable = remaining(id, RecoveryPlan::hasEntries);
-        // Of equal replicas the first one in the assignment wins, so a repeated recovery keeps its winner.
+        // Ties go to the first node in the assignment, so that a repeated recovery has the same winner.
         Optional<Map.Entry<Integer, ReplicaSurvey>> newest = usable.entrySet().stream()
                 .max(Map.Entry.<Integer, ReplicaSurvey>comparingByValue(UP_TO_DATE)
                         .thenComparingInt(replica -> -rank(assigned, replica.getKey())));
@@ -202,7 +212,7 @@ public final class RecoveryPlan {
                         voters,
                         inProgress.map(step -> List.of(step.incoming())).orElse(List.of()))
                 .anyMatch(nodeIds -> !Collections.disjoint(nodeIds, lost));
-        // The lost entries of the metadata may have moved replicas, so the group's own configuration counts.
+        // Lost metadata entries may have moved replicas, so the group's Raft configuration overrides the assignment.
         boolean mayHaveMoved = metadataLost
                 && (inProgress.isPresent()
                         || !Set.copyOf(voters).equals(Set.copyOf(assigned))
@@ -331,7 +341,7 @@ public final class RecoveryPlan {
         return Optional.empty();
     }
 
-    /** A short hash of all that the plan gives up. It stays the same while the nodes only restart or hold elections. */
+    /** A short hash of the nodes and data that the plan gives up. Restarts and elections alone do not change it. */
     public String id() {
         StringBuilder loss = new StringBuilder().append(lost);
         if (metadataLost) {

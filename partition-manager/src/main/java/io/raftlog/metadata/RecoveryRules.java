@@ -38,7 +38,7 @@ public final class RecoveryRules {
         List<Reassignment> steps = steps(command);
         boolean applicable = command.getVersion() == draft.before().version() && isConsistent(command, steps);
         if (command.getMetadataLost()) {
-            // The group was taken over together with this command, so this part must not depend on the plan.
+            // The takeover that appended this command has already happened, so skip even if the plan does not apply.
             draft.skipLostEntries();
         } else if (!applicable) {
             return draft.refused(new Refusal(
@@ -65,7 +65,7 @@ public final class RecoveryRules {
         return moves.settled();
     }
 
-    /** Whether the command leaves at least one node, and every partition with replicas on those nodes only. */
+    /** Whether at least one node survives the command, and all remaining replicas are on surviving nodes. */
     private boolean isConsistent(Recover command, List<Reassignment> steps) {
         Set<Integer> survivors = new HashSet<>(draft.nodes().keySet());
         command.getLostNodesList().forEach(survivors::remove);

@@ -36,8 +36,9 @@ public final class TopicConfigs {
     private static final int MAX_VALUE_BYTES = Short.MAX_VALUE;
 
     /**
-     * Kafka's parser splits a list with a pattern that takes quadratic time in a run of whitespace. Every node parses
-     * the value when it applies the change, and again when it replays its Raft log.
+     * The limit on consecutive whitespace in a value. Kafka's parser splits a list with a pattern whose time is
+     * quadratic in the length of such a run. Every node parses the value when it applies the change, and again when it
+     * replays its Raft log.
      */
     private static final int MAX_WHITESPACE_RUN = 64;
 

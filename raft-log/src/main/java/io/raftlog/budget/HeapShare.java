@@ -4,19 +4,23 @@ import java.util.Locale;
 
 /**
  * The division of a node's heap. Each share has a size in the smallest supported heap, and a percentage of the heap
- * beyond that. Neither column adds up to more than the whole, so all shares fit into every heap at once.
+ * beyond that. The sizes add up to at most {@link #MIN_HEAP} and the percentages to at most 100, so all shares fit into
+ * every heap at once.
  *
  * <p>No share depends on the use of another. So nodes with equal heaps have equal limits, and a follower has room for
  * the state that its leader admits. docs/design/budgets.md explains the numbers.
  */
 public enum HeapShare {
-    /** Free regions for the garbage collector. It also has the next three shares, except for moments. */
+    /**
+     * Free regions for the garbage collector. The next three shares are used only briefly, so they are usually free as
+     * well.
+     */
     HEADROOM(1, 15),
     /** The overdraft of {@link #REQUESTS}. */
     LARGEST_REQUEST(32, 0),
     /** The overdraft of {@link #PEER_FRAMES}. */
     LARGEST_FRAME(20, 0),
-    /** For each bulk thread a batch of the largest size, one uncompressed block of it, and its rewritten copy. */
+    /** Per bulk thread: a batch of the maximum size, one uncompressed block, and the rewritten batch. */
     BULK_THREADS(48, 5),
     /** Libraries, metrics, the ids of deleted topics, and the Raft log of the metadata. */
     BASE(20, 1),

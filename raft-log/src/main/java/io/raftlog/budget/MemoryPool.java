@@ -38,8 +38,8 @@ public final class MemoryPool {
     private static final long CHECK_INTERVAL_MS = 250;
 
     /**
-     * A lease is stalled if it has not transferred a tenth of its size during more than this many checks. Counting
-     * checks instead of time keeps a pause of this process from being blamed on its callers.
+     * A lease is stalled if more than this many checks pass before it transfers a tenth of its size. Checks are counted
+     * instead of time, so that a pause of this process does not make its callers look stalled.
      */
     static final int STALL_CHECKS = 4;
 
@@ -200,8 +200,8 @@ public final class MemoryPool {
         }
 
         /**
-         * Adds all {@code more} bytes or none, without waiting. Any amount is granted while the pool holds no more than
-         * stalled leases may keep, so no amount is refused forever.
+         * Adds all {@code more} bytes or none, without waiting. While the usage is at most
+         * {@link MemoryPool#maxStalledBytes}, any amount is granted, so that no request starves.
          */
         public boolean tryAcquire(long more) {
             return update(() -> {
@@ -306,7 +306,7 @@ public final class MemoryPool {
             return ownerBytesAt(bytes);
         }
 
-        /** @param isNext whether it is this lease's turn; out of turn only leases that may use the reserve fit */
+        /** @param isNext whether it is this lease's turn; if not, it fits only if it may use the reserve */
         private boolean fits(long size, boolean isNext) {
             long pooled = pooledBytes() + size - bytes;
             boolean mayUseReserve = size <= SMALL_BYTES || ownerBytesAt(size) <= capacity / 16;
@@ -410,7 +410,10 @@ public final class MemoryPool {
         }
     }
 
-    /** A refused caller does not wait here, so the checks go on long enough to free memory for its retry. */
+    /**
+     * Starts or extends the checks for stalled leases. They continue for a while even if no lease waits, so that a
+     * caller that {@link Lease#tryAcquire} has refused finds free memory when it retries.
+     */
     private void startChecks() {
         if (remainingChecks == 0) {
             scheduleCheck();

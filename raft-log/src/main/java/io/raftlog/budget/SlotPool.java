@@ -87,7 +87,8 @@ public final class SlotPool {
 
         /**
          * The owner of this connection's leases in a {@link MemoryPool}: its address, once it has completed a request.
-         * A flood of new connections thus gets one share, whatever its addresses are.
+         * All unused connections have one common owner, so a flood of them gets only one share, even from many
+         * addresses.
          */
         public Object owner() {
             return used ? address : NEVER_USED;
@@ -116,8 +117,9 @@ public final class SlotPool {
         }
 
         /**
-         * An unused slot counts as busy while its first request may be on its way. That time ends when an eighth of the
-         * pool is newer and unused too. In a flood of complete requests it lasts at least a second.
+         * An unused slot counts as busy during a grace period for its first request. The period ends when newer unused
+         * slots fill an eighth of the pool. It also ends when the slot is a second old and that many newer slots, used
+         * or not, have been admitted.
          *
          * @param newerUnused the number of unused slots that were admitted after this one
          */

@@ -45,7 +45,7 @@ public final class IndexBudget {
         return logs().stream().mapToLong(PartitionLog::sizeBytes).sum();
     }
 
-    /** Returns the bytes between two entries with which the indexes of this much log take half of the limit. */
+    /** Returns the index interval, in bytes, at which the indexes for {@code logBytes} take half of the limit. */
     long intervalBytes(long logBytes) {
         return 2 * ENTRY_BYTES * logBytes / maxBytes;
     }

@@ -94,7 +94,7 @@ final class LogAccess {
             work.run();
             done = true;
         } finally {
-            // The two locks allow concurrent changes, so a success must not write the flag.
+            // A success must not clear the flag, because a concurrent change under the other lock may have failed.
             if (!done) {
                 failed = true;
             }

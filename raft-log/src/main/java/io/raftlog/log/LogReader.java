@@ -22,8 +22,8 @@ import java.util.function.Supplier;
 final class LogReader {
     /**
      * The maximum number of empty batches that a single read skips. Compaction merges adjacent empty batches within a
-     * segment, so long runs are rare. Each costs a seek, and stays in the heap until the response is sent, whatever the
-     * limit of the read.
+     * segment, so long runs are rare. Each empty batch costs a seek and stays in the heap until the response is sent,
+     * regardless of the read's size limit.
      */
     private static final int MAX_LEADING_EMPTY_BATCHES = 128;
 
@@ -198,8 +198,8 @@ final class LogReader {
             TimeSearch.PartialBatch partial = from(
                     snapshot, snapshot.segmentOf(fromOffset), new TimeSearch(0, fromOffset, endOffset)::partialBatch);
             long start = partial.nextOffset();
-            // Usually the largest timestamp of the files is in the range. If not, that of the range's last batch is
-            // usually close, and lets the time index skip most headers.
+            // First try the largest timestamp of the whole log, which is usually in the range. Otherwise use the
+            // timestamp of the range's last batch as a lower bound, so that the time index skips most headers.
             long largest = largestInHeaders(snapshot, Math.max(0, largestTimestamp()), start, endOffset);
             if (largest < 0) {
                 long last = largestInHeaders(snapshot, 0, Math.max(start, endOffset - 1), endOffset);

@@ -109,7 +109,7 @@ final class LogRecovery {
         return new Segment(files, settings.files().add(disk, files.log(), disk.create(files.log())), indexes, 0);
     }
 
-    /** Downsamples the indexes at once, because those of a large log would not fit into the heap together. */
+    /** Adds a segment and downsamples its indexes at once, because a large log's full indexes may exceed the heap. */
     private void add(Segment segment) {
         segments.add(segment);
         logBytes += segment.sizeBytes();

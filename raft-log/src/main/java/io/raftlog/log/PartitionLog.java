@@ -449,7 +449,7 @@ public final class PartitionLog implements Closeable {
             }
         } finally {
             for (Segment segment : view.segments()) {
-                // A seed may take the place of the directory while readers remain.
+                // Remaining readers must not reopen the path, because a seed may replace the directory.
                 segment.detach();
                 segment.release();
             }

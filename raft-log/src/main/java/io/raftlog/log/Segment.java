@@ -35,7 +35,7 @@ public final class Segment {
     // Reference count: one for the log and one for each reader.
     private final AtomicInteger refCount = new AtomicInteger(1);
 
-    /** @param file pinned, as it must be while the segment is active */
+    /** @param file must be pinned, and must stay pinned while the segment is active */
     public Segment(SegmentFiles files, CachedFile file, SegmentIndexes indexes, int sizeBytes) {
         this.files = files;
         this.file = file;
@@ -85,7 +85,10 @@ public final class Segment {
         return false;
     }
 
-    /** Must be called before the file is deleted or replaced. Its readers can continue until it is evicted. */
+    /**
+     * Must be called before the file is deleted or replaced. Current readers can continue until the {@link FileCache}
+     * evicts the file.
+     */
     void detach() {
         if (refCount.get() > 1) {
             file.reopen();

@@ -23,7 +23,10 @@ public final class SegmentIndexes {
     private final int intervalBytes;
     private final TransactionIndex transactions;
 
-    /** Excludes {@link #downsample} while the writer changes entries. Unlike this, it is never held during I/O. */
+    /**
+     * Excludes {@link #downsample} while the writer changes entries. Unlike the monitor of {@code this}, this lock is
+     * never held during I/O.
+     */
     private final Object entriesLock = new Object();
 
     private volatile OffsetIndex offsets;
@@ -35,7 +38,7 @@ public final class SegmentIndexes {
     private boolean saved;
     /** Whether a transaction index file may exist. Guarded by this. */
     private boolean transactionsSaved;
-    /** Whether the files may have entries that were dropped here. Guarded by this. */
+    /** Whether the index files may have entries that {@link #downsample} has dropped from memory. Guarded by this. */
     private boolean downsampled;
 
     /** Indexes of a segment without batches. */

@@ -142,8 +142,8 @@ final class TimeIndex {
     }
 
     /**
-     * Returns a copy with the last entry, and with those that give the largest timestamp up to an entry of
-     * {@code offsets}. A truncation needs them, because it scans only from the last offset entry on.
+     * Returns a copy that keeps the last entry and, for each entry of {@code offsets}, the latest time entry at or
+     * before it. A truncation needs those time entries, because it rescans only from the last offset entry on.
      */
     TimeIndex downsampled(OffsetIndex offsets) {
         int[] kept = IntStream.range(0, count)

@@ -12,9 +12,9 @@ import java.util.Optional;
  * Finds the first record with a timestamp at or after a given one, in a range of offsets. The search starts where the
  * time index points, scans batch headers for a batch that can match, and decodes only that batch's records.
  *
- * <p>A header that matches must mean a record that matches, or one search could decode the whole log. Empty batches
- * are therefore skipped, and timestamps below -1 count as -1, as they do in headers. Only the batch that contains
- * {@code fromOffset} can be decoded without a match.
+ * <p>If a header matches, its batch must contain a matching record. Otherwise one search could decode the whole log.
+ * Empty batches are therefore skipped, and timestamps below -1 count as -1, as they do in headers. Only the batch that
+ * contains {@code fromOffset} can be decoded without a match.
  *
  * <p>Immutable.
  */
@@ -38,10 +38,11 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
     }
 
     /**
-     * The records from {@code fromOffset} on of a batch that begins before it. Its header says nothing about them.
+     * The part of a batch that lies in the range, if {@code fromOffset} is inside the batch. These records must be
+     * decoded, because the header's timestamp covers the whole batch.
      *
      * @param nextOffset the offset at which the whole batches of the range begin
-     * @param largest the first of these records with their largest timestamp
+     * @param largest the record with the largest timestamp in this part; the first one if there are several
      */
     record PartialBatch(long nextOffset, Optional<FoundOffset> largest) {}
 

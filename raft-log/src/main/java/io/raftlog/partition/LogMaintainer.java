@@ -41,13 +41,13 @@ public final class LogMaintainer {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogMaintainer.class);
 
-    /** The smallest segment that a log at its segment limit rolls. */
+    /** Once a log has reached its segment limit, its active segment must have at least this size to be rolled. */
     public static final int MIN_SEGMENT_BYTES = 1 << 20;
 
-    /** Segments of this size take 4 MiB of heap for each TiB, so a log may roll them whatever their number. */
+    /** A segment of this size may always be rolled, because such segments take only 4 MiB of heap per TiB. */
     private static final int LARGE_SEGMENT_BYTES = 128 << 20;
 
-    /** At its segment limit, a log rolls a segment only if it has this fraction of the log's size. */
+    /** At the segment limit, a segment is rolled once it has 1/16 of the log's size, within the two bounds above. */
     private static final int SEGMENT_FRACTION = 16;
 
     private final PartitionId id;
@@ -68,10 +68,10 @@ public final class LogMaintainer {
     private volatile long releasedBelow;
     /** The log to which {@link #progress} belongs; a seed may replace it. Guarded by this. */
     private @Nullable PartitionLog currentLog;
-    /** The last proposal of retention. No other is made while it is in flight. */
+    /** Retention's latest proposal to advance the log start offset. Only one is in flight at a time. */
     private volatile CompletableFuture<?> advancing = CompletableFuture.completedFuture(null);
 
-    /** The latest roll of the Raft log. Requests do not wait for their roll, so they share the one in flight. */
+    /** The latest roll of the Raft log. While it is in flight, {@link #compactWithoutDelay} starts no other. */
     private volatile CompletableFuture<?> rolling = CompletableFuture.completedFuture(null);
 
     /**
@@ -98,7 +98,7 @@ public final class LogMaintainer {
         }
     }
 
-    /** Sets the number of segments from which small segments are no longer rolled. Call it again as the log grows. */
+    /** Sets the segment count at which the log stops rolling small segments. Call it again as the log grows. */
     public void setSegmentLimit(int segments) {
         segmentLimit = segments;
         updateSegmentBytes(log());
@@ -111,7 +111,10 @@ public final class LogMaintainer {
         }
     }
 
-    /** Grows with the log, so that the number of segments beyond the limit grows only logarithmically. */
+    /**
+     * The minimum size for a roll. It grows with the log, so that the number of segments beyond the limit grows only
+     * logarithmically.
+     */
     private int minSegmentBytes() {
         if (isBelowSegmentLimit()) {
             return 0;
@@ -168,8 +171,8 @@ public final class LogMaintainer {
     }
 
     /**
-     * Whether the segment limit allows a roll. At the limit, a log that is compacted rolls a small segment once all
-     * sealed segments are compacted. Compaction merges small ones, so they cannot accumulate.
+     * Whether the segment limit allows a roll. Even at the limit, the log of a compacted topic may roll a small segment
+     * once all its sealed segments are compacted. Compaction merges small segments, so they cannot accumulate.
      */
     private boolean mayRoll(SegmentInfo active, boolean compacted) throws IOException {
         return active.sizeBytes() >= minSegmentBytes() || (compacted && firstDirtyOffset() >= active.baseOffset());

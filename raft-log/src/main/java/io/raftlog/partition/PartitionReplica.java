@@ -447,7 +447,10 @@ public final class PartitionReplica implements LocalPartition {
         return machine.damage();
     }
 
-    /** Whether the heap has room for another segment of less than {@link LogMaintainer#MIN_SEGMENT_BYTES}. */
+    /**
+     * Whether the log is below its segment limit, and so may roll a segment smaller than
+     * {@link LogMaintainer#MIN_SEGMENT_BYTES}.
+     */
     @Override
     public boolean isBelowSegmentLimit() {
         return maintainer.isBelowSegmentLimit();

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
 final class ProducerExpiration {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiration.class);
     /**
-     * The idle time after which producers expire when a partition has more than {@link #MANY_PRODUCERS}, or memory
-     * is scarce. It is several times longer than a client keeps retrying. Most producers of such a partition are
-     * short-lived, like {@code raftlog produce}.
+     * The idle time after which producers expire if a partition has more than {@link #MANY_PRODUCERS}, or if memory is
+     * scarce. This time is several times longer than a client keeps retrying. In a partition with that many producers,
+     * most are short-lived, like {@code raftlog produce}.
      */
     static final Duration SHORT_IDLE_TIME = Duration.ofMinutes(15);
 

@@ -43,8 +43,8 @@ public interface ClusterNodes {
     }
 
     /**
-     * Called when a connection that this node has opened reaches the expected node of this cluster, before {@link
-     * #refusal}. Unlike the claim of an incoming connection, this generation comes from the node's own address.
+     * Called when an outgoing connection reaches the expected node of this cluster, before {@link #refusal}. This
+     * generation is more trustworthy than that of an incoming connection, because this node chose the address.
      */
     default void reached(int nodeId, long generation) {}
 

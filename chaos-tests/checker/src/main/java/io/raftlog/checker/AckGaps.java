@@ -22,8 +22,8 @@ final class AckGaps {
     /** Receives each gap. */
     interface Listener {
         /**
-         * Called for a gap from time {@code from} to time {@code to}, which the events {@code before} and {@code after}
-         * delimit.
+         * Called for a gap from time {@code from} to time {@code to}. The gap lies between the events {@code before}
+         * and {@code after}.
          */
         void gap(Event before, Event after, long from, long to);
     }

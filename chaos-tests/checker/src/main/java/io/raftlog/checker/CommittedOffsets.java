@@ -132,7 +132,10 @@ final class CommittedOffsets implements Detector {
         return findings.stream();
     }
 
-    /** Tracks the two latest end times of the rewinds, so that a rewind can be compared with all rewinds but itself. */
+    /**
+     * Tracks the two latest end times of the rewinds. The second is needed because a rewind is itself a commit, and
+     * must not be compared with its own end time.
+     */
     private static final class RewindEnds {
         private long last = Long.MIN_VALUE;
         private long lastOfOthers = Long.MIN_VALUE;

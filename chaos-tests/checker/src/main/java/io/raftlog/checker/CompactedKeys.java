@@ -17,14 +17,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Checks that the final scan of a compacted partition has the last value of each record key (the event field {@code x.k}). Compaction
- * may remove any record that is followed by a later record with the same key. It may remove a tombstone
- * ({@code x.tombstone}), but only after all earlier values of the key. The scan must take less than the topic's
- * {@code delete.retention.ms}. Runs in O(n log n).
+ * Checks that the final scan of a compacted partition has the last value of each record key (the event field
+ * {@code x.k}). Compaction may remove any record that is followed by a later record with the same key. Compaction may
+ * also remove a tombstone ({@code x.tombstone}), but only after it has removed all earlier values of the key. The scan
+ * must take less than the topic's {@code delete.retention.ms}. Runs in O(n log n).
  *
  * <ul>
- *   <li>{@code lost-key}: the scan lacks a key's last acknowledged value and all its later records, and no tombstone explains this
- *   <li>{@code resurrected-key}: a tombstone is gone, and the scan ends with an older value of its key
+ *   <li>{@code lost-key}: the scan has neither the last acknowledged value of a key nor a later record with that key,
+ *       and no tombstone explains the loss
+ *   <li>{@code resurrected-key}: a tombstone is gone, and the last record of its key in the scan is an older value
  * </ul>
  */
 final class CompactedKeys implements Detector {

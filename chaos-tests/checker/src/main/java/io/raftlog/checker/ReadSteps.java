@@ -8,7 +8,7 @@ import java.util.OptionalInt;
  * Classifies the transition between two records that a consumer read consecutively from one partition.
  *
  * <p>The transition is a skip if the index in the partition's {@code OffsetOrder} grows by more than one. It is a step
- * back if the first occurrence of the second value is not after the first record. Reading the second copy of a
+ * back if the second record's value first occurs at or before the first record's offset. Reading the second copy of a
  * duplicated value is therefore a step back, and the record after that copy is not a skip.
  */
 final class ReadSteps {

@@ -8,12 +8,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds each operation whose position is lower than that of an operation which completed before it began.
+ * Finds violations of real-time order: X completed before Y began, but Y has a lower position than X.
  *
- * <p>Positions are a total preorder, and real time is an interval order. A cycle in their union must contain a
- * real-time edge X → Y with position(X) above position(Y); without one, there is an order of all operations that agrees
- * with both. So it is enough to check pairs, and of all operations that completed before Y began, only the one with the
- * highest position. Sorting takes O(n log n).
+ * <p>No search for longer cycles is needed. Positions are a total preorder, and real time is an interval order, so
+ * every cycle in their union contains such a pair X, Y. If there is no such pair, some order of all operations agrees
+ * with both. For each Y, it is enough to check the X with the highest position. Sorting takes O(n log n).
  */
 final class RealTimeSweep {
     /** An operation, and the position of its effect. */
@@ -22,10 +21,10 @@ final class RealTimeSweep {
     private RealTimeSweep() {}
 
     /**
-     * Reports each effect in {@code later} that is positioned below an effect in {@code earlier} which completed before
-     * it began. The listener receives the highest such earlier effect, and the later one. An operation that ends at the
-     * same time as another begins is concurrent with it. An operation that never ended, or has an unknown outcome,
-     * precedes no other.
+     * Reports each effect in {@code later} whose position is too low: an effect in {@code earlier} precedes it in real
+     * time, but has a higher position. The listener receives the preceding effect with the highest position, and the
+     * later effect. Two operations are concurrent if one ends exactly when the other begins. An operation that never
+     * ended, or has an unknown outcome, precedes no other.
      */
     static void inversions(List<Effect> earlier, List<Effect> later, BiConsumer<Effect, Effect> listener) {
         var ends = new ArrayList<>(earlier);

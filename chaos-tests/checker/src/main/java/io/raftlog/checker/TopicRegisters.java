@@ -51,8 +51,8 @@ final class TopicRegisters {
     }
 
     /**
-     * Returns the topic ids by name from the request and the response, which takes precedence. A missing id defaults to
-     * {@code x.id}.
+     * Returns the topic ids by name, from both the request and the response. The response takes precedence. A missing
+     * id defaults to {@code x.id}.
      */
     private static Map<String, Optional<String>> topics(Operation operation) {
         Map<String, Optional<String>> topics = new TreeMap<>();

@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * {@code zombie-commit}: a commit succeeded although its member had been replaced before it began. Generations are used
- * as positions for {@link RealTimeSweep}. Runs in O(n log n).
+ * {@code zombie-commit}: a commit succeeded, although the member had been replaced before the commit began. Generations
+ * are used as positions for {@link RealTimeSweep}. Runs in O(n log n).
  *
  * <ul>
  *   <li>If all members of the group share one generation, a commit has {@code x.gen}. It is a zombie commit if another

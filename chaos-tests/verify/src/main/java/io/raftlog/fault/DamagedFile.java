@@ -39,7 +39,10 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
      */
     private static final double DAMAGEABLE_FRACTION = 0.7;
 
-    /** Ratis preallocates this much of a Raft log. A file of that size may be mostly zeros, as that of a new topic is. */
+    /**
+     * Ratis preallocates this much of a Raft log file. Files up to this size are not damaged, because they may hold
+     * mostly zeros, for example in a new topic.
+     */
     private static final long PREALLOCATED_BYTES = 4 << 10;
 
     private static final String LOG = ".log";

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Runs every {@link Attack} that leaves no state against a node, in an order that the seed determines. The injection
- * fails if the node stops serving another client.
+ * Attacks a node with every {@link Attack} that leaves no state behind. The seed determines the order. The injection
+ * fails if the node stops serving a well-behaved client.
  */
 public record HostileCallers(int node, long seed) implements NodeFault {
     @Override

@@ -188,7 +188,7 @@ public final class Testbed implements AutoCloseable {
         }
     }
 
-    /** Lets the node's process run and stop in turn, until {@link #removeThrottle}. */
+    /** Suspends and resumes the node's process repeatedly, until {@link #removeThrottle}. */
     void throttle(int node, Duration running, Duration stopped) {
         removeThrottle(node);
         node(node).pid().ifPresent(pid -> throttles.put(node, DutyCycle.start(pid, running, stopped)));

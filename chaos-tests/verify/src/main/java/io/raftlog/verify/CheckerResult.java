@@ -81,7 +81,7 @@ record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> e
         config.put("max_gap", MAX_GAP.toNanos());
         config.put("group_check", group);
         config.put("known_errors", names(code -> !FORBIDDEN_ERRORS.contains(code)));
-        // A transaction that has timed out fails with INVALID_TRANSACTION_STATE.
+        // INVALID_TRANSACTION_STATE counts as unavailability, because a transaction that times out fails with it.
         config.put(
                 "unavailable_errors", names(code -> code.retriable() || code == ErrorCode.INVALID_TRANSACTION_STATE));
         return Json.indented(config);

@@ -26,8 +26,8 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
 /**
- * Creates and deletes topics all the time. Most topics are written and read, and the others are deleted while their
- * replicas are still being opened. The workload checks its own laws, and throws if one is violated:
+ * Creates and deletes topics continuously. Most topics are written and read, and the others are deleted while their
+ * replicas are still being opened. The workload checks these guarantees itself, and throws if one is violated:
  *
  * <ul>
  *   <li>A topic whose creation was acknowledged accepts records and returns them.
@@ -47,7 +47,7 @@ final class ChurnWorkload implements WorkloadClient {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
-    /** The time within which a law must hold. It is longer than any fault and the recovery from it. */
+    /** The timeout for each guarantee. It is longer than any fault and the recovery from it. */
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
     private final LocalCluster cluster;
@@ -149,7 +149,10 @@ final class ChurnWorkload implements WorkloadClient {
         }
     }
 
-    /** Writes the topic's id, by which a record of an earlier topic of this name is recognized. */
+    /**
+     * Writes the topic's id to each partition, so that the reader can detect a record from an earlier topic with the
+     * same name.
+     */
     private static void write(RaftlogClient client, Topic topic, List<TopicPartition> partitions) {
         try (Producer<String, UUID> producer = client.producer(Serdes.string(), Serdes.uuid())
                 .deliveryTimeout(ATTEMPT_TIMEOUT)

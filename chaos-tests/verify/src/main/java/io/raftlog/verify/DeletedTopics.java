@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  * <p>Confined to one thread at a time.
  */
 final class DeletedTopics {
-    /** The directories of a node in which the name of an entry begins with the id of a partition. */
+    /** The subdirectories of a data directory that contain entries whose names begin with a partition id. */
     private static final List<String> DIRECTORIES = List.of("partitions", "raft", "raft/quarantined", "trash");
 
     private static final Pattern ID = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
@@ -39,7 +39,7 @@ final class DeletedTopics {
         deletedAtNanos.clear();
     }
 
-    /** Returns the directories that are left of the topics that were deleted at least {@code age} ago. */
+    /** Returns the remaining directories of topics that were deleted at least {@code age} ago. */
     List<Path> leftovers(Duration age, long nowNanos) {
         List<Path> left = new ArrayList<>();
         for (Path data : dataDirectories) {

@@ -114,7 +114,7 @@ public final class Journal {
         return EventPayload.of(new MicroOp.Sent(TopicScan.key(partition), offset, Value.of(value)));
     }
 
-    /** The payload of a poll. */
+    /** Returns the payload of a poll's invocation. */
     public static EventPayload polling() {
         return EventPayload.of(new MicroOp.Poll());
     }

@@ -80,8 +80,8 @@ public record Overlap(FaultKind kind, Duration after, Duration longer, boolean o
     }
 
     /**
-     * Whether this second fault is healed after the first. A stopped node is always started after its links are healed,
-     * because it becomes ready only when it reaches a majority.
+     * Whether this second fault is healed after the first. A stopped node is never started before its links are healed,
+     * because the node becomes ready only when it can reach a majority.
      */
     boolean endsLast(FaultKind first) {
         if (STOPPING.contains(first) && ISOLATING.contains(kind)) {

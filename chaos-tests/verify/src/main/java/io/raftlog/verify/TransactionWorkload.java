@@ -137,7 +137,7 @@ public final class TransactionWorkload implements WorkloadClient {
         }
     }
 
-    /** @param details the error, without which the checker takes the transaction for one that was aborted on purpose */
+    /** @param details the error, if any. Without an error, the checker treats the abort as intentional */
     private void neverCommitted(long process, EventPayload request, Details details) {
         journal.recorder().fail(process, "txn", request, details);
         journal.counters().refused();

@@ -11,6 +11,9 @@ public enum OnTruncated {
     FAIL,
     /** Continue at the log start offset. */
     EARLIEST,
-    /** Continue at the end. If a recovery has truncated the partition, continue with its first new record. */
+    /**
+     * Continue at the end offset. If a recovery from a lost majority has truncated the partition, continue with the
+     * first record written after the truncation.
+     */
     LATEST
 }

@@ -32,12 +32,12 @@ public interface RaftlogClient extends AutoCloseable {
     }
 
     /**
-     * Plans or begins a recovery from a lost majority, as {@code raftlog cluster recover} does. This is no method of
-     * {@link Admin}, because a client cannot connect to such a cluster. Blocks until a node has responded; the nodes
-     * then complete the recovery themselves. <b>A recovery may lose acknowledged records.</b>
+     * Plans or begins a recovery from a lost majority, as {@code raftlog cluster recover} does. This method is not part
+     * of {@link Admin}, because a client cannot connect to a cluster without a majority. Blocks until a node has
+     * responded; the nodes then complete the recovery themselves. <b>A recovery may lose acknowledged records.</b>
      *
      * @param planId the {@link RecoveryReport#planId} of an earlier dry run; may be empty in a dry run
-     * @throws RefusedException if nothing has lost its majority, or the plan has changed since that dry run
+     * @throws RefusedException if no Raft group has lost its majority, or the plan has changed since the dry run
      * @throws OutcomeUnknownException if the recovery may have begun; the call can be repeated
      */
     static RecoveryReport recover(ClientConfig config, String planId, ChangeMode mode) {

@@ -45,7 +45,10 @@ final class ClusterLease {
         return open;
     }
 
-    /** Heals the cluster for the next test, and empties it unless it is persistent. Discards it if that fails. */
+    /**
+     * Heals the cluster for the next test, and empties it unless it is persistent. Discards the cluster if either step
+     * fails, or if its membership has changed.
+     */
     void end() {
         control.end();
         boolean restored = false;

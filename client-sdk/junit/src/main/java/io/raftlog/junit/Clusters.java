@@ -23,8 +23,9 @@ final class Clusters implements AutoCloseable {
     }
 
     /**
-     * Returns at most one cluster, which keeps its topics and groups and publishes its addresses as system properties.
-     * A second cluster is refused, because a cached Spring context would silently stay connected to the first.
+     * Returns a registry for at most one cluster, which keeps its topics and groups and publishes its addresses as
+     * system properties. A second cluster is refused, because a cached Spring context would silently stay connected to
+     * the first.
      */
     static Clusters persistent() {
         return new Clusters(true);

@@ -53,7 +53,8 @@ public @interface RaftlogCluster {
      *   <li>The cluster runs until the JVM has exited, so shutdown hooks can still use it.
      * </ul>
      *
-     * <p>All such tests of a JVM share one cluster, so they must agree on {@link #nodes}. Tests that reset never use it.
+     * <p>All tests of a JVM with {@code reset = false} share one cluster, so they must agree on {@link #nodes}. Other
+     * tests never use that cluster.
      */
     boolean reset() default true;
 }

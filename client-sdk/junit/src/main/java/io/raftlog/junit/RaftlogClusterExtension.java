@@ -18,8 +18,8 @@ import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * Leases a cluster to each test, and to each class that does not reset it. {@link RaftlogCluster} describes what tests
- * can rely on.
+ * Leases a cluster to each test, and to each test class with {@code reset = false}. {@link RaftlogCluster} describes
+ * what tests can rely on.
  */
 final class RaftlogClusterExtension
         implements TestInstancePreConstructCallback,
@@ -32,12 +32,15 @@ final class RaftlogClusterExtension
     private static final Set<Class<?>> INJECTED = Set.of(RaftlogClient.class, Admin.class, ClusterControl.class);
 
     /**
-     * Static, because a build tool may launch JUnit once for each class, while Spring caches its contexts for the whole
-     * JVM.
+     * This field is static, because a build tool may launch JUnit once for each class, while Spring caches its contexts
+     * for the whole JVM.
      */
     private static final Clusters PERSISTENT = Clusters.persistent();
 
-    /** With {@code Lifecycle.PER_CLASS}, Spring loads its context for the test instance before {@link #beforeAll}. */
+    /**
+     * Starts a persistent cluster early. With {@code Lifecycle.PER_CLASS}, Spring loads its context, which needs the
+     * cluster, before JUnit calls {@link #beforeAll}.
+     */
     @Override
     public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
         beforeAll(context);
@@ -87,7 +90,10 @@ final class RaftlogClusterExtension
         return type == Admin.class ? lease.client().admin() : lease.client();
     }
 
-    /** Gives the test or class a lease, unless it has one. The key is its id, because stores inherit their values. */
+    /**
+     * Gives the test or class a lease, unless it has one. The lease is stored under the context's unique id, because a
+     * test's store inherits the entries of its class's store.
+     */
     private static void lease(ExtensionContext context, RaftlogCluster cluster) {
         ExtensionContext.Store store = context.getStore(NAMESPACE);
         if (store.get(context.getUniqueId()) == null) {

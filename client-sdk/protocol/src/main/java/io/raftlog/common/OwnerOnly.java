@@ -19,7 +19,8 @@ import java.util.Set;
 
 /**
  * Creates files and directories that only their owner can access, whatever the umask. The mode is set at creation, so
- * no other user can open them in between. Existing ones keep their mode, because they may be shared on purpose.
+ * there is no window in which another user can open them. Existing files and directories keep their mode, because they
+ * may be shared on purpose.
  */
 public final class OwnerOnly {
     private static final FileAttribute<?> DIRECTORY = mode("rwx------");

@@ -8,7 +8,8 @@ import java.util.UUID;
  * <p>The last 32 bits of a topic id are zero, so topic id and partition number fit into one UUID. {@link #asUuid()} is
  * the id of the partition's Raft group and the name of its directory. Immutable.
  *
- * <p>The order lets hash maps find an id in logarithmic time even if a caller has chosen ids with equal hash codes.
+ * <p>Ids are {@code Comparable} as a defense against hash flooding: a hash map finds an id in logarithmic time even if
+ * a caller has chosen ids with equal hash codes.
  */
 public record PartitionId(UUID topicId, int partition) implements Comparable<PartitionId> {
     private static final long PARTITION_BITS = 0xFFFF_FFFFL;
@@ -27,7 +28,10 @@ public record PartitionId(UUID topicId, int partition) implements Comparable<Par
         return new UUID(random.getMostSignificantBits(), random.getLeastSignificantBits() & ~PARTITION_BITS);
     }
 
-    /** The topic id with the partition number plus one in its low 32 bits, so the result never equals the topic id. */
+    /**
+     * Returns the topic id with {@code partition + 1} in its low 32 bits. Adding 1 keeps the result for partition 0
+     * distinct from the topic id.
+     */
     public UUID asUuid() {
         return new UUID(topicId.getMostSignificantBits(), topicId.getLeastSignificantBits() | (partition + 1L));
     }

@@ -24,7 +24,7 @@ public final class MessageEntries {
             int tag = in.readTag();
             int wireType = WireFormat.getTagWireType(tag);
             FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
-            // The parser keeps a field with another wire type as an unknown field.
+            // If a field's wire type does not match the schema, the parser keeps the field as an unknown field.
             boolean known = field != null && field.getLiteType().getWireType() == wireType;
             entries += field != null && known && !field.isRepeated() ? 0 : 1;
             if (wireType == WireFormat.WIRETYPE_START_GROUP || wireType == WireFormat.WIRETYPE_END_GROUP) {

@@ -76,7 +76,7 @@ public final class Names {
                         found -> Matcher.quoteReplacement(escaped(found.group().charAt(0))));
     }
 
-    /** Escapes the control characters that JSON allows in a string, but on which a terminal may act. */
+    /** Escapes the control characters that are legal in a JSON string but that a terminal may interpret. */
     public static String escapedJson(String json) {
         for (int i = 0; i < json.length(); i++) {
             if (json.charAt(i) > '~') {

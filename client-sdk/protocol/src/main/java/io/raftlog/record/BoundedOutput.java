@@ -57,7 +57,8 @@ final class BoundedOutput extends OutputStream {
             throw limitExceeded();
         }
         if (bytes > array.length - size) {
-            // A large array doubles only its content, because a sliding window needs room for only one block.
+            // A large array grows to twice its used size instead of twice its capacity. A sliding window discards old
+            // bytes and needs room for only one more block, so doubling its capacity would waste memory.
             long doubled = Math.max(MIN_CAPACITY, 2L * (array.length < LARGE_BYTES ? array.length : size));
             array = Arrays.copyOf(array, (int) Math.min(maxBytes, Math.max(doubled, (long) size + bytes)));
         }

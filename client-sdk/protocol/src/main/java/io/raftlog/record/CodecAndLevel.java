@@ -21,13 +21,16 @@ public record CodecAndLevel(CompressionCodec codec, int level) {
                 });
     }
 
-    /** Whether the level searches harder than the codec's default. On some inputs it then takes seconds for a MiB. */
+    /**
+     * Returns whether this level costs more CPU than the codec's default level. Such a level can take seconds per MiB
+     * on some inputs.
+     */
     public boolean isSlow() {
         return switch (codec) {
             case NONE, SNAPPY -> false;
             // zlib's default, -1, means 6.
             case GZIP -> level > 6;
-            // Every other level selects the high compressor.
+            // Any level except the default selects the slow LZ4 HC compressor.
             case LZ4 -> level != of(codec).level;
             case ZSTD -> level > of(codec).level;
         };

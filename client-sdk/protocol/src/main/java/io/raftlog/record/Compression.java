@@ -11,8 +11,8 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Compresses and decompresses the records of a batch. One class per codec, so that a native library is loaded only if
- * it is used.
+ * Compresses and decompresses the records of a batch. Each codec has its own subclass, so that its native library is
+ * loaded only if the codec is used.
  */
 abstract class Compression {
     /** The codecs that are known to work in this process. */

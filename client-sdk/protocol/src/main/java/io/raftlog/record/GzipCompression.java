@@ -39,7 +39,10 @@ final class GzipCompression extends Compression {
         }
     }
 
-    /** The JDK's stream calls itself for each empty gzip member, so a long run of them would overflow the stack. */
+    /**
+     * Limits the recursion of the JDK's {@code read}, which calls itself for each empty gzip member. A long run of
+     * empty members would otherwise overflow the stack.
+     */
     private static final class GzipInput extends GZIPInputStream {
         private static final int MAX_DEPTH = 100;
 

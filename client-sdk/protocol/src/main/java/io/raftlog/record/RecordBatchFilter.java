@@ -202,7 +202,7 @@ public final class RecordBatchFilter {
                         : compression.encoder(CodecAndLevel.of(codec).level(), plainBytes, out));
     }
 
-    /** @param shift is added to each timestamp delta */
+    /** @param shift the amount to add to each timestamp delta */
     private void copyKept(OutputStream out, long shift) throws IOException {
         byte[] scratch = new byte[4096];
         try (RecordStream records = new RecordStream(batch, maxDecompressedBytes)) {

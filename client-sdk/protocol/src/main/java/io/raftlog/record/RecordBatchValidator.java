@@ -364,7 +364,7 @@ public final class RecordBatchValidator {
                 new BoundedOutput(plain ? RecordBatch.HEADER_BYTES + uncompressedBytes : batch.sizeInBytes(), limit);
         out.reserve(RecordBatch.HEADER_BYTES);
         out.advance(RecordBatch.HEADER_BYTES);
-        // A slow level could take minutes for a large batch, and a thread cannot be stopped.
+        // A large batch gets the codec's default level: a slow level could take minutes, and cannot be interrupted.
         int level = target.isSlow() && uncompressedBytes > RecordBatch.DEFAULT_MAX_BYTES
                 ? CodecAndLevel.of(target.codec()).level()
                 : target.level();

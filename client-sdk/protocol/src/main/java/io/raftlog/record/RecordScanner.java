@@ -106,14 +106,14 @@ public final class RecordScanner implements AutoCloseable {
 
     /**
      * The record's key, valid until {@link #next}; null if it has none, or if the scanner reads no keys. A key above 64
-     * KiB is replaced by its SHA-256, padded to a length that no unchanged key has. Results are therefore equal exactly
-     * if the keys are.
+     * KiB is replaced by its SHA-256, padded to 64 KiB plus one byte so that it cannot equal a shorter key. Two results
+     * are therefore equal if and only if the keys are equal.
      */
     public @Nullable ByteBuffer key() {
         return hasKey ? key.slice(0, key.limit()) : null;
     }
 
-    /** False for a tombstone. Only a scanner that reads keys knows this. */
+    /** False for a tombstone. The result is valid only if the scanner reads keys. */
     boolean hasValue() {
         return hasValue;
     }

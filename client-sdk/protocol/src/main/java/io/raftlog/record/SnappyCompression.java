@@ -78,7 +78,7 @@ final class SnappyCompression extends Compression {
                 throw new CorruptBatchException("a snappy block of " + length + " bytes cannot hold " + plain);
             }
             if (plain > RecordBatch.MAX_BYTES) {
-                // A block cannot be streamed, so it may be no larger than an uncompressed batch.
+                // A block is decompressed in one piece, so its size is limited to that of the largest batch.
                 throw new CorruptBatchException("a snappy block has " + plain + " bytes before compression, more than "
                         + RecordBatch.MAX_BYTES + "; send smaller batches, or use another codec");
             }

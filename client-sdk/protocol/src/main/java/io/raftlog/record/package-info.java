@@ -18,8 +18,8 @@
  *  records     plain, or all of them compressed as one stream by the codec
  * </pre>
  *
- * <p>All integers are big endian. Inside a record they are zig-zag varints, and offset and timestamp are relative to the
- * batch's base; −1 as a length stands for null:
+ * <p>All integers are big endian. Inside a record they are zig-zag varints, and offset and timestamp are relative to
+ * the batch's base; −1 as a length stands for null:
  *
  * <pre>
  *  ┌────────┬────────────┬─────────────────┬──────────────┬────────────────┬────────────────┬──────────────┬────────┐

@@ -22,9 +22,9 @@ import java.util.function.BiFunction;
  * Runs the {@link RecordBatchValidator} without blocking the caller, and forwards the batches that one sender has for a
  * partition in order. Only small, uncompressed batches are validated on the calling thread.
  *
- * <p>On the codec threads, a batch may cost only in proportion to its size as sent. A batch that expands more is
+ * <p>A codec thread decompresses a batch only up to a multiple of its compressed size. A batch that expands further is
  * validated again on the bulk threads, so compression bombs do not delay ordinary batches. Compressing costs far more
- * than decompressing, so a batch that is recompressed at a slow level, or from more than 1 MiB, goes there too.
+ * than decompressing, so the bulk threads also do any recompression at a slow level or of more than 1 MiB.
  *
  * <p>Thread-safe.
  */
@@ -44,7 +44,7 @@ public final class BatchValidation {
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-    /** A codec thread decompresses a batch to this multiple of its size, within the next two bounds. */
+    /** A codec thread decompresses a batch to at most this multiple of its size, clamped to the two bounds below. */
     private static final long ORDINARY_RATIO = 32;
 
     private static final int MIN_ORDINARY_BYTES = 128 << 10;

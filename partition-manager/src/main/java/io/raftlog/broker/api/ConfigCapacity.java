@@ -10,18 +10,22 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Bounds the settings of all topics and groups, which every node keeps in its heap. A value may have 32 KiB, so the
- * limits on the number of topics and groups do not bound them. Deleting settings or topics frees the space.
+ * Limits the total size of the settings of all topics and groups, which every node keeps in its heap. Limiting the
+ * number of topics and groups is not enough, because one value may have 32 KiB. Deleting settings or topics frees the
+ * space.
  *
  * <p>Thread-safe.
  */
 public final class ConfigCapacity {
     static final long MAX_CHARACTERS = HeapShare.CONFIGS.bytes() / Character.BYTES;
 
-    /** The settings of one topic or group that are always accepted, if their values are short. */
+    /** Up to this size, the settings of a topic or group are exempt from the limit if all their values are short. */
     private static final long ORDINARY_CHARACTERS = 512;
 
-    /** Concurrent changes of different keys do not see each other, so each could otherwise add a long value. */
+    /**
+     * The longest value that is exempt from the limit. Concurrent changes of different keys do not see each other, so
+     * without this bound each of them could add a long value.
+     */
     private static final int ORDINARY_VALUE_CHARACTERS = 32;
 
     /** The characters that the changes in flight add. The image does not have them yet. */

@@ -30,7 +30,7 @@ import org.apache.kafka.common.config.ConfigDef;
  * <p>Thread-safe.
  */
 public final class ConfigHandler {
-    /** Every name denotes a group with default settings, so nothing else bounds the size of a response. */
+    /** Limits the size of a response. Even a group that does not exist is described, with its default settings. */
     private static final int MAX_DESCRIBED_GROUPS = 2_000;
 
     private static final ConfigDef TOPIC_DEFINITIONS = TopicConfigs.definitions();
@@ -41,7 +41,7 @@ public final class ConfigHandler {
     private final GroupSettings settings;
     private final ConfigCapacity capacity;
 
-    /** @param capacity the one that {@code topics} uses too */
+    /** @param capacity must be the same instance that {@code topics} uses */
     public ConfigHandler(
             Api api, MetadataAccess metadata, TopicHandler topics, GroupSettings settings, ConfigCapacity capacity) {
         this.api = api;
@@ -59,7 +59,7 @@ public final class ConfigHandler {
     }
 
     /**
-     * Changes the settings of a topic. It fails unless the node is ready. The {@link Api} does not require that of the
+     * Changes the settings of a topic. Fails unless the node is ready. The {@link Api} does not check readiness for the
      * whole request, so that log levels can be changed on a node that cannot start.
      */
     public CompletableFuture<?> alterTopic(

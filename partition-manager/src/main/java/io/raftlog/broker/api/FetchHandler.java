@@ -131,8 +131,8 @@ public final class FetchHandler {
     /**
      * Like {@link #find}, but for SDK clients: reads the records into memory and omits those of open and aborted
      * transactions. The first partition is chosen at random, and each partition returns at least one batch while the
-     * reply has room. A partition that finds no fetch memory is left for the next fetch. It fails with BUSY if the reply
-     * is still empty, so that the client backs off.
+     * reply has room. If there is no fetch memory for a partition's batches, they are left for the next fetch. If the
+     * reply is still empty at that point, the partition fails with BUSY, so that the client backs off.
      */
     public CompletableFuture<FetchReply<ByteBuffer>> read(FetchRequest request) {
         return read(request, memory.lease(this));

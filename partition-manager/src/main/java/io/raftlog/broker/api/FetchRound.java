@@ -152,12 +152,13 @@ final class FetchRound {
     }
 
     /**
-     * Refuses an offset beyond the end of the epoch in which it was valid (KIP-320). Only a recovery from a lost majority
-     * removes committed records, and new records then get their offsets.
+     * Detects log truncation (KIP-320): refuses an offset beyond the end of the client's leader epoch. Only a recovery
+     * from a lost majority truncates committed records, and new records then reuse the truncated offsets.
      */
     private static Optional<FetchResult.Refused> truncation(LocalPartition partition, FetchRequest.Target target) {
         int epoch = partition.leadingEpoch();
-        // An election alone proves nothing: a deposed leader may briefly serve newer records under its old epoch.
+        // Check only if a recovery may lie between the two epochs. After a normal election the check could fail
+        // wrongly, because a deposed leader may briefly serve newer records under its old epoch.
         if (target.leaderEpoch() <= 0 || !RecoveryPlan.isBetween(target.leaderEpoch(), epoch)) {
             return Optional.empty();
         }

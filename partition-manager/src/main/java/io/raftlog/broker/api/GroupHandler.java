@@ -60,7 +60,7 @@ public final class GroupHandler {
 
     private static final int MAX_WAIT_MS = 30_000;
 
-    /** One request for lags may cover as many partitions as the cluster may have offsets, but at least this many. */
+    /** The minimum row limit of a lag request. The cluster's limit on committed offsets applies if it is higher. */
     private static final int MIN_LAG_ROWS = 25_000;
 
     private final int nodeId;

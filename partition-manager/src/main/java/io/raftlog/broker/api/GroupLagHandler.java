@@ -44,7 +44,7 @@ record GroupLagHandler(
     private static final int MAX_PARTITIONS_IN_FLIGHT = 128;
 
     /**
-     * Limits the partitions and members that one request visits, which its size does not reveal.
+     * Limits the number of partitions and members that one request visits, because a small request can cover many.
      *
      * <p>Thread-safe.
      */

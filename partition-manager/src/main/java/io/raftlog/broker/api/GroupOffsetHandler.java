@@ -251,8 +251,8 @@ record GroupOffsetHandler(
     }
 
     /**
-     * Aborts the open transactions of former members. They cannot commit, so their transactions would stay open until
-     * they time out.
+     * Aborts the open transactions of former members. A former member cannot commit, so its transaction would otherwise
+     * stay open until the timeout.
      */
     private CompletableFuture<Void> abortOrphans(String groupId, List<Transaction> unfinished) {
         return coordinator

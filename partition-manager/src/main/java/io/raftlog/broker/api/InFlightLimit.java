@@ -28,7 +28,7 @@ public final class InFlightLimit {
         this.maxNodeBytes = maxNodeBytes;
     }
 
-    /** Counts the batches of any client when they are admitted, and with a negative number when they complete. */
+    /** Adds the bytes of an admitted batch of any client. {@code bytes} is negative when the batch completes. */
     void add(long bytes) {
         unacknowledged.addAndGet(bytes);
     }

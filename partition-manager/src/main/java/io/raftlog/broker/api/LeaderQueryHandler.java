@@ -45,7 +45,10 @@ public final class LeaderQueryHandler implements LeaderQueries {
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(100);
     private static final int MAX_ROUNDS = 10;
 
-    /** With one queue, the queries of a large commit would each wait for the executor in turn, and time out. */
+    /**
+     * The number of queues for other nodes' queries. Each queue submits one task at a time to the executor, so with a
+     * single queue the many queries of a large offset commit would time out.
+     */
     private static final int QUEUES = 16;
 
     private final int self;
@@ -75,8 +78,8 @@ public final class LeaderQueryHandler implements LeaderQueries {
     }
 
     /**
-     * Serves the queries of other nodes while the gate is open. A flood of them has at most {@link #QUEUES} tasks in
-     * the executor's queue.
+     * Serves the queries of other nodes while the gate is open. Even a flood of queries puts at most {@link #QUEUES}
+     * tasks into the executor's queue.
      */
     public PeerPort.Registration serve(ServingGate gate) {
         var turns = new KeyedExecutor(executor);

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 public final class ListOffsetsHandler {
     private static final TimedOffset NO_SUCH_RECORD = new TimedOffset(-1, -1);
 
-    /** The longest time that a search is queued. It bounds the queue, whose callers may have disconnected. */
+    /** A search that was queued for longer fails without running, so abandoned searches do not pile up. */
     static final Duration MAX_QUEUE_TIME = Duration.ofSeconds(10);
 
     /**

@@ -85,7 +85,7 @@ public final class ProduceHandler {
     private final ProducerIds producerIds;
     private final ClusterClock clock;
     private final NodeMeter meter;
-    /** The segments that the copies in flight may add. The limit of a replica counts them only once they exist. */
+    /** Limits the segments that copies in flight may create. A replica's own limit counts only existing segments. */
     private final Semaphore pendingSegments = new Semaphore(MAX_COPIES);
 
     /**
@@ -133,8 +133,8 @@ public final class ProduceHandler {
     }
 
     /**
-     * Like {@link #append(PartitionId, String, List)}, but for producers that may not use sequence numbers. No batch fails with
-     * BUSY; instead, the caller applies back-pressure by not reading from the connection.
+     * Like {@link #append(PartitionId, String, List)}, but for producers that might not use sequence numbers. No batch
+     * fails with BUSY; instead, the caller applies back-pressure by not reading from the connection.
      *
      * @param order the ordering state of the producer's connection
      */

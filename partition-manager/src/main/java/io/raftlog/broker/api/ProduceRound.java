@@ -99,8 +99,8 @@ public final class ProduceRound {
     /**
      * Begins the next request.
      *
-     * @param transactionV2 whether the leader adds its partitions to the producer's transaction, which has an epoch of
-     *     its own (KIP-890, part 2)
+     * @param transactionV2 whether the request uses part 2 of KIP-890: the leader adds the request's partitions to the
+     *     transaction, and each transaction has its own producer epoch
      */
     public Request request(boolean transactionV2) {
         var request = new Request(transactionV2);

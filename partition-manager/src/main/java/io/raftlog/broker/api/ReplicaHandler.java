@@ -26,7 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class ReplicaHandler {
     public record Disk(long totalBytes, long freeBytes) {}
 
-    /** Each trim is a Raft entry and a new file of the Raft log, and the partition's appends wait behind it. */
+    /** Trims are limited, because each costs a Raft entry and a new Raft log file, and delays appends. */
     static final int MAX_TRIMS_IN_FLIGHT = 4;
 
     private final Map<PartitionId, Integer> trims = new ConcurrentHashMap<>();

@@ -7,8 +7,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata for the entries of one request, which share one barrier. Barriers are paced, so a request with thousands
- * of entries would otherwise take minutes. Futures fail like {@link MetadataAccess#freshImage}.
+ * Lets all entries of one request, such as its topics, share one barrier in the metadata group. Barriers are
+ * rate-limited, so one barrier for each of thousands of entries would take minutes. Futures fail like
+ * {@link MetadataAccess#freshImage}.
  *
  * <p>Thread-safe.
  */

@@ -69,7 +69,8 @@ public final class TopicCreation {
     }
 
     /**
-     * The number of partitions that {@link #addPartitions} would add; 0 if it would fail for the topic or the count.
+     * The number of partitions that {@link #addPartitions} would add; 0 if the topic is unknown or already has at least
+     * {@code count} partitions.
      */
     public static long newPartitions(MetadataImage image, String name, int count) {
         return image.topic(name)
@@ -119,7 +120,7 @@ public final class TopicCreation {
     }
 
     /**
-     * Creates a topic. It authorizes the caller, because other requests create topics as a side effect.
+     * Creates a topic. This method authorizes the caller itself, because some requests create topics as a side effect.
      *
      * @param topic evaluated only for a free name, so that an error in the name is reported first, as in Kafka
      * @param leaderWait the time that is left to wait for leaders; empty if the client does not wait

@@ -88,15 +88,16 @@ public final class TopicHandler {
     }
 
     /**
-     * Proposes a creation unless another one of the same name is in flight, whose outcome is awaited instead. Clients
-     * repeat a creation for as long as they miss the topic, and their copies would pile up in a slow metadata group.
+     * Proposes the creation of a topic. If a creation of the same name is in flight, waits for its outcome first.
+     * Clients retry until they see the topic, so duplicate proposals would otherwise pile up in a slow metadata group.
      */
     private CompletableFuture<MetadataImage> createSerially(String name, Command command) {
         var own = new CompletableFuture<MetadataImage>();
         CompletableFuture<MetadataImage> earlier = inFlight.putIfAbsent(name, own);
         if (earlier != null) {
             return earlier.handle((image, failure) -> {
-                        // A refusal may be due to the settings of the earlier request. Other failures hit this one too.
+                        // A retriable failure of the earlier request fails this request too. Any other failure may be
+                        // due to the earlier request's settings, so this request is still tried.
                         if (failure != null
                                 && RequestException.unwrap(failure).code().retriable()) {
                             throw RequestException.unwrap(failure);
@@ -153,8 +154,8 @@ public final class TopicHandler {
 
     /** Returns the deleted topic. Each node deletes the records as soon as it sees the change. */
     public CompletableFuture<RegisteredTopic> delete(String name, boolean dryRun) {
-        // A stale image may have an earlier topic of this name, whose repeated deletion would succeed without effect.
-        // The barrier is not a shared one, which would be delayed.
+        // A stale image may still have a deleted topic of this name. Deleting that topic again would succeed without
+        // effect, so a barrier comes first. It is proposed directly, because freshImage() is rate-limited.
         return metadata.topic(name)
                 .thenCompose(known -> metadata.change(Commands.barrier()))
                 .thenCompose(image -> delete(metadata.requireTopic(name, image), dryRun));

@@ -185,7 +185,8 @@ public final class MetadataAccess {
         if (!dryRun) {
             return change(command);
         }
-        // A dry run visits all topics. One at a time is queued, so that thousands do not delay the fetches behind them.
+        // A dry run visits all topics. Dry runs are submitted to the executor one at a time, so that thousands of them
+        // do not delay fetches.
         return freshImage()
                 .thenCompose(image -> dryRuns.supply(this, () -> {
                     var state = new MetadataState(image);

@@ -27,8 +27,8 @@ public final class PartitionLeaders {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     /**
-     * A long wait is polled less often, at this fraction of its age. Otherwise the waits for many new topics would take
-     * the CPU from the opening of their replicas.
+     * The poll interval of a long wait is its age divided by this number. Otherwise, polling for many new topics would
+     * take the CPU time that is needed to open their replicas.
      */
     private static final int POLLS_PER_AGE = 50;
 

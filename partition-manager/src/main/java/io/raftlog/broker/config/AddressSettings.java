@@ -69,7 +69,7 @@ final class AddressSettings {
         List<NodeConfig.Listener> listeners = new ArrayList<>();
         for (Map.Entry<String, NodeAddress> each : bound.entrySet()) {
             String name = each.getKey();
-            // A named listener may serve only the machine that runs the containers of all nodes.
+            // A named listener may advertise loopback, for clients on a machine that runs all nodes in containers.
             boolean mayBeLoopback = !name.equals(NodeConfig.Listener.DEFAULT);
             listeners.add(new NodeConfig.Listener(
                     name,

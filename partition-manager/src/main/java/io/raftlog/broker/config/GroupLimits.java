@@ -15,7 +15,7 @@ public record GroupLimits(int groups, int members, int offsets, long bytes) {
     /** The heap of a group that only has offsets, in bytes. */
     public static final int GROUP_BYTES = 1 << 10;
 
-    /** The heap of an offset with ordinary names, in bytes. {@link #bytes} includes only what exceeds it. */
+    /** The heap of an offset with ordinary names, in bytes. Only an offset's excess counts towards {@link #bytes}. */
     public static final int OFFSET_BYTES = 584;
 
     /** Creates limits on the numbers only. */

@@ -241,7 +241,8 @@ public record NodeConfig(
         private GroupSettings groups() throws NodeStartException {
             Duration sessionTimeout = millis(ConfigKeys.GROUP_SESSION_TIMEOUT_MS);
             Set<String> kafkaKeys = GroupConfigKeys.DEFINITIONS.names();
-            // Groups without members may take half of the share. A fifth is left for growth beyond group.max.bytes.
+            // By default, groups without members may take half of the heap share. The default group.max.bytes is four
+            // fifths of the share, because existing groups may grow beyond that limit.
             long share = HeapShare.GROUPS.bytes();
             var groups = new GroupSettings(
                     sessionTimeout.dividedBy(10),

@@ -30,8 +30,9 @@ public final class NodeStartException extends Exception {
     }
 
     /**
-     * Returns whether a later start may succeed without an operator, as after a full disk or an I/O error. A path that
-     * is wrong or forbidden does not count as an I/O error. A listen address may get its name or interface late in a boot.
+     * Returns whether a later start may succeed without an operator, as after a full disk or an I/O error. A wrong or
+     * forbidden path is permanent. A failure to resolve or bind an address is transient only shortly after boot, when
+     * the network may not be up yet.
      *
      * @param uptime the time since the machine's boot
      */

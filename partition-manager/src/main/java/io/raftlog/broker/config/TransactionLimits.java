@@ -12,7 +12,10 @@ import java.time.Duration;
 public record TransactionLimits(Duration maxTimeout, Duration idExpiration, long maxIdBytes) {
     static final int MAX_BYTES_FACTOR = 3;
 
-    /** The heap that transactions can take: ids up to twice their limit, and partitions up to as much again. */
+    /**
+     * The maximum heap of transactions: twice {@code maxIdBytes} for the ids, plus {@code maxIdBytes} for the
+     * partitions of open transactions.
+     */
     public long maxBytes() {
         return MAX_BYTES_FACTOR * maxIdBytes;
     }

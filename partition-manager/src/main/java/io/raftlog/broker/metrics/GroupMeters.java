@@ -25,7 +25,10 @@ import java.util.stream.Collectors;
  * <p>Confined to one scrape at a time.
  */
 final class GroupMeters {
-    /** Only this many of the largest lags are reported, and the rebalances of as many groups that rebalanced last. */
+    /**
+     * Limits the series: only this many of the largest lags are reported. Rebalances are reported only for this many
+     * groups, those that rebalanced most recently.
+     */
     private static final int MAX_SERIES = 1_000;
 
     private static final int LABEL_PREFIX_LENGTH = 200;

@@ -43,7 +43,7 @@ public final class KeyedExecutor {
                     tails.remove(key, finished);
                     finished.complete(null);
                 })
-                // A cancelled stage skips its action, which would block the key forever.
+                // Return a copy. Cancelling the stage itself would skip its action and block the key forever.
                 .copy();
     }
 

@@ -47,7 +47,7 @@ public record NodeThreads(
                 alarms);
     }
 
-    /** The share of the smallest heap is what one thread needs. */
+    /** Returns how many threads fit into the share. One thread needs the share's size at the minimum heap. */
     private static int threads(HeapShare share, int processors) {
         return (int) Math.max(1, Math.min(processors, share.bytes() / share.bytes(HeapShare.MIN_HEAP)));
     }

@@ -19,10 +19,13 @@ public final class Patterns {
     /** The limit on instructions. It also bounds the steps that a match takes for each character of its input. */
     static final int MAX_PROGRAM_SIZE = 5_000;
 
-    /** The limit on patterns that are matched together. Any pattern can replace any other, one member at a time. */
+    /**
+     * The limit on the total size of patterns that are matched together. It fits two patterns of the maximum size, so
+     * that a consumer group can switch from one pattern to another, one member at a time.
+     */
     private static final int MAX_TOTAL_SIZE = 2 * MAX_PROGRAM_SIZE;
 
-    /** RE2/J compiles by recursion. */
+    /** RE2/J compiles recursively, so deeper nesting could overflow the stack. */
     private static final int MAX_NESTING = 100;
 
     /** The instructions that an operator or a group adds to its operand, at most. */
@@ -78,14 +81,14 @@ public final class Patterns {
      * @throws PatternSyntaxException if they are too expensive; its description says why
      */
     public static void checkTotal(Stream<String> patterns) {
-        // A text can be long without any instructions, and reading it takes time too.
+        // The length counts too, because a long pattern takes time to parse even if it has few instructions.
         if (patterns.mapToLong(one -> Math.max(one.length(), programSize(one))).sum() > MAX_TOTAL_SIZE) {
             throw new PatternSyntaxException("together they would compile to more than " + MAX_TOTAL_SIZE
                     + " instructions; use fewer or simpler patterns");
         }
     }
 
-    /** An upper bound for {@link Pattern#programSize}, or any number above the limit. */
+    /** Returns an upper bound for {@link Pattern#programSize}. Counting stops once the size exceeds the limit. */
     static long programSize(String pattern) {
         Deque<Long> groupStarts = new ArrayDeque<>();
         long size = 2 * OPERATOR_SIZE;

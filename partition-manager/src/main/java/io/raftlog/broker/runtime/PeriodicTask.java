@@ -108,7 +108,7 @@ public final class PeriodicTask implements AutoCloseable {
             Thread.currentThread().interrupt();
             return;
         } catch (RuntimeException | Error e) {
-            // The executor would keep an Error in a future that nobody reads, and the task would never run again.
+            // Catch Error too. Otherwise the executor would swallow it, and the task would never run again.
             recurringFailure = lastRunFailed ? e : null;
             lastRunFailed = true;
             LOG.error("{} failed; it runs again in {} s", name, FAILURE_BACKOFF.toSeconds(), e);

@@ -198,7 +198,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /**
      * Refuses a Raft log that belongs neither to a partition nor to the metadata group, such as the metadata of another
-     * cluster. Ratis would open it, because it takes every directory that is named by a UUID for a group.
+     * cluster. Ratis would open it, because it treats every directory whose name is a UUID as a group.
      */
     public void requireOwnGroups(UUID metadataGroupId) throws NodeStartException {
         for (Path parent : List.of(raft(), raft().resolve("quarantined"))) {
@@ -229,7 +229,7 @@ public final class DataDirectory implements AutoCloseable {
         return Files.exists(raft().resolve(groupId.toString()));
     }
 
-    /** Where the recovery of this term keeps the files of a replica, relative to the data directory. */
+    /** Returns the path, relative to the data directory, where a recovery keeps an abandoned replica's files. */
     public static Path abandoned(PartitionId id, long term) {
         return Path.of(ABANDONED, id.asUuid() + "-" + term);
     }

@@ -27,7 +27,10 @@ public final class DiskSpaceGuard {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceGuard.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final Duration LOW_SPACE_CHECK_INTERVAL = Duration.ofMillis(100);
-    /** Checks are more frequent below this multiple of the limit, where one second of writing could reach the limit. */
+    /**
+     * Checks are more frequent when the free space is below this multiple of {@link SpaceLimits#resumeBytes}, because
+     * one second of writes could then use up the margin.
+     */
     private static final int LOW_SPACE_FACTOR = 4;
 
     private final Path directory;

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The generation of the cluster that this node's data belongs to. Each recovery from a lost majority begins a higher
- * one, and nodes of different generations exchange no messages. A node that reaches a higher generation follows it if
- * it was prepared for it or has no data, and is fenced otherwise.
+ * one, and nodes of different generations exchange no messages. When a node finds a peer in a higher generation, it
+ * joins that generation if it has prepared for it or has no data. Otherwise the node is fenced.
  *
  * <p>Thread-safe. The lock only orders the writes of the files. Queries, such as {@link #refusal} for each frame, never
  * take it.
@@ -90,9 +90,9 @@ public final class Generation {
     }
 
     /**
-     * Returns the given nodes, and the survivors of the latest recovery and of the prepared one. A survivor whose
-     * metadata is rebuilt needs them, because all founding nodes may be lost. A given node keeps its address, because a
-     * survivor may have been replaced since.
+     * Returns the given nodes, and the survivors of the latest recovery and of the prepared one. A node that rebuilds
+     * its metadata needs the survivors as contacts, because all founding nodes may be lost. An address in {@code known}
+     * takes precedence, because a survivor may have been replaced since the recovery.
      */
     public List<RaftMember> contacts(List<RaftMember> known) {
         GenerationFile now = state;
@@ -116,7 +116,7 @@ public final class Generation {
     /** Returns why messages from or to a node of this generation are refused; empty if they are allowed. */
     public Optional<String> refusal(long other) {
         if (other > current()) {
-            // Anybody can claim a generation, so a claim only makes this node call the others.
+            // Anybody can claim a generation, so the claim is not trusted. This node asks its peers instead.
             suspicious = true;
         }
         if (isolated) {
@@ -128,7 +128,7 @@ public final class Generation {
                         + " generations: " + Long.toHexString(current()) + " and " + Long.toHexString(other));
     }
 
-    /** Returns whether this node should call the others to learn their generation, and resets a caller's claim. */
+    /** Returns whether this node should ask its peers for their generation, and clears {@link #suspicious}. */
     public boolean takeSuspicion() {
         boolean claimed = suspicious;
         suspicious = false;
@@ -183,7 +183,9 @@ public final class Generation {
                         + " docs/operations.md, \"A majority is lost\"");
     }
 
-    /** Durably records an order. It has no effect until it {@linkplain #begin begins} on one of the survivors. */
+    /**
+     * Durably records a recovery order. It has no effect until it {@linkplain #begin begins} on one of the survivors.
+     */
     public synchronized void prepare(RecoveryOrder order) throws IOException {
         if (isolated || order.getGeneration() <= current()) {
             throw new IOException("node " + nodeId + " takes part in another recovery");

@@ -33,7 +33,7 @@ public record OpenFileLimit(long max, long open) {
 
     private static final int PER_SEGMENT = 2;
 
-    /** An open file also takes about 500 bytes of heap. */
+    /** Caps the open sealed segments, because each open file also takes about 500 bytes of heap. */
     private static final int MAX_SEALED_SEGMENTS = 2_048;
 
     public static OpenFileLimit now() {
@@ -55,7 +55,7 @@ public record OpenFileLimit(long max, long open) {
         return Math.min(MAX_SEALED_SEGMENTS, Math.max(1, replicas() / PER_SEGMENT));
     }
 
-    /** Returns how many connections all ports together may accept. Replicas never count on these descriptors. */
+    /** Returns how many connections all ports together may accept. Their descriptors are not budgeted for replicas. */
     public int sockets() {
         return (int) Math.min(Integer.MAX_VALUE, Math.max(MIN_SOCKETS, max / 4));
     }

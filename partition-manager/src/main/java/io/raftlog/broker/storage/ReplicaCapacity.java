@@ -71,8 +71,8 @@ public record ReplicaCapacity(int replicas, String limit) {
     }
 
     /**
-     * Returns the files that may limit the threads of a process: those of its cgroup and of each ancestor. The limit
-     * of a container is in the root, and that of a systemd unit further down.
+     * Returns the files that may limit the threads of a process: those of its cgroup and of each ancestor. A
+     * container's limit is in the root cgroup, and a systemd unit's limit is in a nested one.
      *
      * @param cgroups the lines of {@code /proc/PID/cgroup}, each {@code ID:CONTROLLERS:PATH}
      */

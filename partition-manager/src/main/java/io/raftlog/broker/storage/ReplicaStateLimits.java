@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Divides the heap for producers, aborted transactions and segments among the replicas of this node. A batch of 70
- * bytes can add any of them, so a fixed limit for each partition is not enough.
+ * Divides the heap for producers, aborted transactions and segments among the replicas of this node. A batch of only 70
+ * bytes can add a producer, an aborted transaction or a segment. With many partitions, a fixed limit for each would not
+ * protect the heap.
  *
  * <p>Only a leader can refuse a producer, but its followers store that producer too. So each node announces its limit
  * in its heartbeats, and leaders apply the lowest.
@@ -32,7 +33,7 @@ public final class ReplicaStateLimits {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaStateLimits.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
 
-    /** A leader has two copies of each producer. */
+    /** The heap budgeted per producer. It covers the two copies of the producer's state that a leader has. */
     private static final long PRODUCER_BYTES = 500;
 
     /** The heap of a segment without its index entries. */
@@ -81,7 +82,7 @@ public final class ReplicaStateLimits {
         return ownProducerLimit;
     }
 
-    /** The partitions whose transactions a node without a replica must refuse. */
+    /** The partitions that are full on this node. Nodes without a replica must not add them to transactions. */
     public Set<PartitionId> fullPartitions() {
         return fullPartitions;
     }
@@ -104,8 +105,8 @@ public final class ReplicaStateLimits {
      * Decides whether a transaction may add a partition. The transaction's marker cannot be refused, and it adds a
      * producer and an aborted transaction to the partition even if no batch precedes it.
      *
-     * @param isFullElsewhere tests whether a partition is among the {@link #fullPartitions} of another node. It decides
-     *     only if this node has no replica, because it cannot tell known producers from new ones
+     * @param isFullElsewhere tests whether a partition is among the {@link #fullPartitions} of another node. The test
+     *     cannot tell known producers from new ones, so it is used only if this node has no replica
      * @return empty if the partition has room for both
      */
     public Optional<Refusal> transactionRefusal(
@@ -140,8 +141,9 @@ public final class ReplicaStateLimits {
     }
 
     /**
-     * Whether nodes without a replica must refuse a partition's transactions. They would refuse known producers too, so
-     * there is a margin. Batches stop at the limit, and only markers can use up the margin.
+     * Whether nodes without a replica must refuse to add a partition to transactions. Those nodes also refuse producers
+     * that the partition knows, so the threshold is an eighth above the producer limit. Only markers can add producers
+     * beyond the limit.
      */
     boolean isFull(int producers, IntSupplier aborted) {
         return transactionRefusal(producers - producerLimit / 8, aborted).isPresent();
@@ -184,15 +186,15 @@ public final class ReplicaStateLimits {
         int peers = peersProducerLimit.getAsInt();
         producerBytes = PRODUCER_BYTES * total;
         ownProducerLimit = fairLimit(counts, capacity);
-        // The fixed half also stops a flood of one partition between two counts.
+        // The cap at half of the capacity protects the heap if one partition is flooded between two updates.
         producerLimit = (int) Math.min(Math.min(maxProducers, capacity / 2), Math.min(ownProducerLimit, peers));
         return total > capacity / 4 || peers != UNLIMITED;
     }
 
     /**
-     * Returns the highest count that all replicas can grow to without exceeding the capacity together. Below half of the
-     * capacity there is no limit, so that one replica can use more than an equal share. An equal share of the other
-     * half is always allowed.
+     * Returns the highest count that all replicas can grow to without exceeding the capacity together. There is no
+     * limit while at most half of the capacity is in use, so that one replica can use more than an equal share. The
+     * result is never below an equal share of half the capacity.
      */
     static int fairLimit(int[] counts, long capacity) {
         if (Arrays.stream(counts).asLongStream().sum() <= capacity / 2) {

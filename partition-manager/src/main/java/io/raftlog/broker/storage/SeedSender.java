@@ -101,7 +101,7 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
         T run() throws IOException;
     }
 
-    /** Logs a disk failure on this node too, because this node needs the repair. */
+    /** Runs a read, and logs a disk failure. The receiver logs it too, but the faulty disk is on this node. */
     private static <T> T fromDisk(DiskRead<T> read) throws IOException {
         try {
             return read.run();

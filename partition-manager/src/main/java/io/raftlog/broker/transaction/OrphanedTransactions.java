@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * state in the metadata may be lost, so they could hold back the last stable offset for ever. A transaction whose
  * outcome is unknown is aborted and reported.
  *
- * <p>A later transaction is never considered, because this node's copy of the metadata may lag behind the partition.
+ * <p>Transactions that began after the recovery are left alone. This node's copy of the metadata may lag behind the
+ * partition, so they could be mistaken for orphans.
  *
  * <p>Thread-safe.
  */
@@ -44,7 +45,7 @@ public final class OrphanedTransactions {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration NOTICE_DURATION = Duration.ofHours(24);
 
-    /** Limits the size of the node's status. The log has all transactions. */
+    /** Limits the size of the node's status. The node's log lists every transaction whose outcome is lost. */
     private static final int MAX_NOTICES = 100;
 
     private final LatestMetadata images;
@@ -91,14 +92,20 @@ public final class OrphanedTransactions {
         return INTERVAL;
     }
 
-    /** Whether the producer has an orphan in the partition. The marker of a later transaction would end it too. */
+    /**
+     * Whether the producer has an orphaned transaction in the partition. If so, the marker of its later transaction
+     * must wait, because that marker would end the orphan too.
+     */
     boolean isOpen(LocalPartition partition, long producerId) {
         return recovered.getAsBoolean()
                 && mayBeOrphan(partition, producerId, partition.lastStableOffset())
                 && in(partition).anyMatch(orphan -> orphan.producer().id() == producerId);
     }
 
-    /** Includes the transactions that the next run will abort, so a partition is covered as soon as it has a leader. */
+    /**
+     * Returns notices for the transactions whose outcome is lost. Those that the next run will abort are included, so
+     * that they are reported as soon as their partition has a leader.
+     */
     public List<StatusNotice> notices() {
         SortedSet<String> messages = new TreeSet<>();
         all().stream()

@@ -104,7 +104,8 @@ public final class TransactionCommands {
             if (report != null
                     && report.command().getFinishedBuilder().getNumber()
                             == command.getFinished().getNumber()) {
-                // Each partition reports its own marker. Separate commands would repeat an id of up to 32 KiB.
+                // Merge the marker reports of a transaction. One command per partition would repeat the transactional
+                // id, which can take 32 KiB.
                 report.command().getFinishedBuilder().mergeFrom(command.getFinished());
                 return report.reply();
             }

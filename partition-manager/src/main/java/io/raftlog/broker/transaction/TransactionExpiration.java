@@ -150,8 +150,8 @@ public final class TransactionExpiration {
 
     /**
      * Sorts unused ids for eviction, starting with the oldest ids of the longest series. Flink uses a new id for each
-     * checkpoint and needs the newest ones to restore it. With this order, a stopped job keeps its newest ids no matter
-     * how many ids other jobs use.
+     * checkpoint and needs the newest ids to restore a job. With this order, a stopped job keeps its newest ids no
+     * matter how many ids other jobs use.
      */
     private static List<Transaction> inOrderOfEviction(List<Transaction> unused) {
         Comparator<Transaction> oldestFirst =

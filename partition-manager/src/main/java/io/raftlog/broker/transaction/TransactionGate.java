@@ -55,7 +55,10 @@ public final class TransactionGate {
     /** The heap of a waiting batch's futures and timer. */
     private static final int WAITER_BYTES = 1024;
 
-    /** Bounds the batches that arrive before the first ones are shed. Unknown producers get only half of the slots. */
+    /**
+     * A hard limit on waiting batches, because shedding begins only after {@link #SHED_DELAY}. Batches of unknown
+     * producers are refused at half of this limit.
+     */
     static final int MAX_WAITING_BATCHES = 8_192;
 
     private static final Duration SHED_DELAY = Duration.ofMillis(250);
@@ -69,7 +72,10 @@ public final class TransactionGate {
     /** A producer that writes to a partition, with the transactional id that its request names. */
     private record Writer(String transactionalId, long producerId, short epoch, PartitionId partition)
             implements Comparable<Writer> {
-        /** A caller chooses all of these. Without an order, equal hash codes would take quadratic time. */
+        /**
+         * A client chooses all components, so it can force hash collisions. Unless the keys are comparable, a hash map
+         * then takes quadratic time.
+         */
         private static final Comparator<Writer> ORDER = Comparator.comparingLong(Writer::producerId)
                 .thenComparing(Writer::partition)
                 .thenComparingInt(Writer::epoch)
@@ -107,11 +113,11 @@ public final class TransactionGate {
 
     private final AtomicInteger waitingBatches = new AtomicInteger();
     private final AtomicLong waitingBytes = new AtomicLong();
-    /** The number of batches that have had to wait, which gives each of them a ticket. */
+    /** Numbers the batches that have to wait. A batch's number is its ticket. */
     private final AtomicLong tickets = new AtomicLong();
 
     private final AtomicBoolean shedding = new AtomicBoolean();
-    /** The batches up to this ticket wait no longer. */
+    /** Batches with a ticket up to this one are shed: they fail with BUSY instead of waiting. */
     private volatile long lastShedTicket;
 
     /** @param executor resumes waiting requests, because the thread that updates the replica must not block */
@@ -139,7 +145,8 @@ public final class TransactionGate {
      *
      * @param transactionalId the id that the request names, and for which its caller is authorized. It must be the
      *     producer's, because anybody can guess a producer id and an epoch
-     * @param bytes the size of the batch. It fails with BUSY if it would have to wait, or has waited, among too many
+     * @param bytes the size of the batch. A batch that has to wait may fail with BUSY if too many batches or bytes are
+     *     waiting
      */
     public CompletableFuture<Long> number(
             String transactionalId, long producerId, short epoch, PartitionId partition, int bytes) {
@@ -178,7 +185,7 @@ public final class TransactionGate {
         return number;
     }
 
-    /** If too much is waiting, refuses those of the batches that are still waiting after {@link #SHED_DELAY}. */
+    /** Above {@link #MAX_WAITING_BYTES}, gives the waiting batches {@link #SHED_DELAY} and then refuses them. */
     private void shedIfFull() {
         if (waitingBytes.get() > MAX_WAITING_BYTES && shedding.compareAndSet(false, true)) {
             long lastTicket = tickets.get();

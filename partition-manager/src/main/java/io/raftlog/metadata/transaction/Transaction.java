@@ -107,8 +107,9 @@ public record Transaction(
     }
 
     /**
-     * Returns the outcome of a transaction of the current or the previous producer id. A recovery needs it if the marker
-     * is lost. After a recovery of the metadata, a successor reuses the numbers of lost transactions.
+     * Returns the outcome of a transaction of the current or the previous producer id. A recovery needs the outcome if
+     * the marker is lost. The number alone is ambiguous, because after a recovery of the metadata the next producer id
+     * reuses the numbers of lost transactions.
      */
     public Outcome outcomeOf(long ofProducerId, long ofNumber) {
         if (ofNumber < lastAborted || ofNumber > (ofProducerId == producerId ? number : previousNumber)) {
@@ -172,12 +173,15 @@ public record Transaction(
         return decided(commit ? Phase.PREPARE_COMMIT : Phase.PREPARE_ABORT, nextEpoch(), epoch, nowMs);
     }
 
-    /** Aborts the transaction, and fences its producer by bumping the epoch without returning it to any producer. */
+    /** Aborts the transaction, and fences its producer by bumping the epoch. No producer is given the new epoch. */
     Transaction abortedAndFenced(long nowMs) {
         return decided(Phase.PREPARE_ABORT, nextEpoch(), NO_EPOCH, nowMs);
     }
 
-    /** Sets the epoch that no producer has. An open transaction is aborted, and a decided one keeps its outcome. */
+    /**
+     * Fences all producers by setting the highest epoch, which is never assigned. An open transaction is aborted, and a
+     * decided one keeps its outcome.
+     */
     Transaction exhausted(long nowMs) {
         return decided(phase == Phase.ONGOING ? Phase.PREPARE_ABORT : phase, Short.MAX_VALUE, NO_EPOCH, nowMs);
     }

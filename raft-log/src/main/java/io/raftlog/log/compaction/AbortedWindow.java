@@ -5,8 +5,8 @@ import io.raftlog.record.RecordBatch;
 import java.util.List;
 
 /**
- * The {@link AbortedRecords} of a limited number of transactions at a time. Those of a whole log would take ten times
- * the heap of its index.
+ * A sliding window of {@link AbortedRecords} over a limited number of transactions. Loading all aborted transactions of
+ * a log would take ten times the heap of its transaction index.
  *
  * <p>Used by one thread at a time.
  */
@@ -20,8 +20,8 @@ final class AbortedWindow {
 
     /**
      * @param endOffset the end of the batches that are looked up; at most the last stable offset
-     * @param markers the abort markers in a window. Each window may scan the whole index, so their number must not
-     *     grow with the offsets
+     * @param markers the number of abort markers in a window. Loading a window may scan the whole index, so windows are
+     *     sized by markers and not by offsets
      */
     AbortedWindow(PartitionLog log, long endOffset, int markers) {
         this.markers = markers;

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which records compaction keeps.
  *
- * <p>A transaction's records are removed first. Its marker is then retained like a tombstone, and its entry in the
- * transaction index is removed with it: an entry without a marker would make readers skip all later transactions of the
- * producer.
+ * <p>A transaction's marker is kept while any of its records remain, and then expires like a tombstone. The entry in
+ * the transaction index is removed together with the marker, because an entry without a marker would make readers skip
+ * all later transactions of the producer.
  *
  * <p>Used by one thread at a time.
  *

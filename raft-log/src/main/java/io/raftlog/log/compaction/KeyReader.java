@@ -62,7 +62,7 @@ record KeyReader(KeyOffsets keys, AbortedWindow aborted, BatchReader batches) {
             return ALL;
         } catch (CorruptBatchException undecodable) {
             // The CRC is valid, so this is not disk damage: the producer sent an undecodable batch. The batch is kept,
-            // and the keys after the fault supersede no earlier record.
+            // and its undecodable records do not supersede earlier ones.
             return ALL;
         }
     }

@@ -28,10 +28,13 @@ import java.util.concurrent.RejectedExecutionException;
  * <p>Confined to one thread.
  */
 public final class LogCleaner {
-    /** A block of snappy can be the whole batch, and expands up to 22 times. */
+    /**
+     * Larger snappy batches are processed on a bulk thread. One snappy block can hold the whole batch, and expands up
+     * to 22 times.
+     */
     private static final int MAX_ORDINARY_SNAPPY_BYTES = 192 << 10;
 
-    /** An {@link AbortedWindow} then takes about a tenth of the size of the key table. */
+    /** Sizes the {@link AbortedWindow}, so that it takes about a tenth as much heap as the key table. */
     private static final int TABLE_BYTES_PER_WINDOW_MARKER = 2_048;
 
     private final KeyOffsets keys;
@@ -47,8 +50,8 @@ public final class LogCleaner {
     /**
      * @param memoryBytes size of the key table, which needs 30 bytes per key
      * @param throttle called for each read and write
-     * @param bulk reads and rewrites large batches while the cleaner waits, so that they need no heap beyond that of
-     *     its threads
+     * @param bulk reads and rewrites large batches while the cleaner waits, so that these batches fit into the heap
+     *     share of the bulk threads
      */
     public LogCleaner(int memoryBytes, IoThrottle throttle, Executor bulk) {
         this.keys = new KeyOffsets(memoryBytes);
@@ -125,7 +128,7 @@ public final class LogCleaner {
             return onBulkThread(cursor, work);
         }
 
-        /** The wait is uninterruptible, because the work uses files that the caller would close. */
+        /** Waits uninterruptibly, because otherwise the caller could close files that the work still uses. */
         private <T> T onBulkThread(BatchCursor cursor, Work<T> work) throws IOException {
             try {
                 return CompletableFuture.supplyAsync(() -> readAndRelease(cursor, work), bulk)

@@ -227,7 +227,7 @@ public final class FileCache {
                     closeFile();
                 }
             } catch (IOException e) {
-                // The file has no unforced writes, and the caller is reading another log.
+                // Only log the failure: the file has no unforced writes, and eviction must not fail an unrelated read.
                 LOG.warn("cannot close {}", path, e);
             }
         }

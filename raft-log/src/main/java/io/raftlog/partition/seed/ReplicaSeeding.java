@@ -115,7 +115,10 @@ public final class ReplicaSeeding implements Closeable {
         return wanted;
     }
 
-    /** Opening a session may outlast {@link #close}. By then, the directory may belong to a new replica. */
+    /**
+     * Marks the attempt as writing, or throws if {@link #close} was called while the session was being opened. After a
+     * close, the directory may belong to a new replica.
+     */
     private synchronized void beginWriting(SeedSource.Session opened) throws SeedUnavailableException {
         if (closed) {
             throw new SeedUnavailableException("the replica was closed");

@@ -12,7 +12,10 @@ final class PurgePlan {
      */
     record Segment(long first, long last, long bytes) {}
 
-    /** The most files that are retained for lagging members. A caller can begin a file with each trim, however small. */
+    /**
+     * The maximum number of files retained for lagging members. The byte limit alone is not enough, because each trim
+     * of a topic starts a new file, however small the previous file is.
+     */
     static final int MAX_LAG_FILES = 1_024;
 
     private PurgePlan() {}

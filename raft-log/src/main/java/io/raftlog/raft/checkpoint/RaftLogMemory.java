@@ -3,26 +3,30 @@ package io.raftlog.raft.checkpoint;
 import io.raftlog.budget.NodeBudgets;
 
 /**
- * Bounds the heap that the Raft logs of all partitions take. Ratis keeps each entry in memory until its file is closed
- * and purged, which is megabytes for each partition. The logs may use what idle replicas leave of their share:
+ * Bounds the heap used by the Raft logs of all partitions. Ratis keeps each entry in memory until its file is closed
+ * and purged, which can take megabytes per partition. The capacity for entries is the replicas' heap share minus the
+ * fixed cost of each replica. Two limits depend on the total usage:
  *
  * <ul>
- *   <li>Above half of that capacity, files are closed and checkpoints are taken after fewer entries.
+ *   <li>Above half of the capacity, files are closed and checkpoints are taken after fewer entries.
  *   <li>Above the capacity, each log keeps only an equal share for lagging members, who then need a seed sooner.
  * </ul>
  *
- * <p>Thread-safe; only the checkpoint thread counts.
+ * <p>Thread-safe; only the checkpoint thread calls {@link #count} and {@link #update}.
  */
 public final class RaftLogMemory {
-    /** The heap of a small entry, with Ratis' index of it. */
+    /** The heap used by a small entry, including its record in Ratis' index. */
     static final long ENTRY_BYTES = 600;
 
     private static final long ENTRY_BYTES_ON_DISK = 128;
 
-    /** A new file and its checkpoint take about as many fsyncs as four entries. */
+    /** Limits the overhead of rolling: a new file and its checkpoint take about as many fsyncs as four entries. */
     static final long MIN_ENTRIES_PER_FILE = 32;
 
-    /** A healthy follower must not need a seed because of the entries that are in flight. */
+    /**
+     * The minimum number of entries kept for lagging members. It covers the entries in flight, so that a healthy
+     * follower needs no seed.
+     */
     private static final long MIN_LAG_ENTRIES = 128;
 
     private final long heapBytes;
@@ -47,7 +51,8 @@ public final class RaftLogMemory {
         long idleBytes = countedLogs * NodeBudgets.IDLE_REPLICA_BYTES;
         long capacity = Math.max(0, heapBytes - idleBytes) / ENTRY_BYTES;
         long equalShare = capacity / Math.max(1, countedLogs);
-        // Idle logs keep what they have, which is half of the capacity. A busy log has up to two files.
+        // Idle logs do not shrink, and may already hold half of the capacity. The other half is for busy logs, which
+        // have up to two files each. So a file gets a quarter of an equal share.
         maxEntriesPerFile =
                 countedEntries > capacity / 2 ? Math.max(MIN_ENTRIES_PER_FILE, equalShare / 4) : Long.MAX_VALUE;
         maxLagBytes = countedEntries > capacity

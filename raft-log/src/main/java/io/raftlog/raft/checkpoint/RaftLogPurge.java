@@ -56,7 +56,7 @@ final class RaftLogPurge {
         RaftLog log = division.getRaftLog();
         List<PurgePlan.Segment> closed = files.closed();
         long purgeable = machine.purgeable(checkpoint);
-        // Never purge the last entry, because elections compare its term and index.
+        // The last entry always counts as needed, because elections compare its term and index.
         long neededFrom = Math.min(
                 log.getNextIndex() - 1,
                 Math.max(minCommitIndex(division), abandonedThrough(closed, purgeable, log, nowNanos) + 1));
@@ -64,7 +64,8 @@ final class RaftLogPurge {
         if (upTo.isEmpty()) {
             return false;
         }
-        // A purged entry may hold the group's configuration. Ratis copies that to a file, but does not sync the rename.
+        // A purged entry may hold the group's configuration. Ratis has copied the configuration to a file, but does not
+        // sync the rename of that file.
         files.sync();
         try {
             log.purge(upTo.getAsLong()).get(PURGE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

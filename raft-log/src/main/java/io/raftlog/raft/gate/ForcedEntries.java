@@ -54,7 +54,8 @@ final class ForcedEntries {
                     .resolve(SegmentName.closed(last.index() + 1, end).fileName());
             steps.add(new Replace(file, segment(entries, term, last.index() + 1)));
         }
-        // Ratis uses the configuration with the highest index. A joining replica may have one beyond its log.
+        // Overwrite the membership file too. Ratis uses the configuration with the highest index, and the file of a
+        // joining replica may hold one whose index is beyond the end of its log.
         LogEntryProto members = at(entries.get(entries.size() - 1), term, end);
         steps.add(new Replace(VoteFiles.members(scan.directory()), members.toByteString()));
         return steps;

@@ -181,8 +181,9 @@ final class GateDecision {
     }
 
     /**
-     * A leader's notification of a seed stores its configuration, even an uncommitted one. A later leader may append
-     * another one with the same index, which replaces the file only once it is applied.
+     * Checks whether the membership file contradicts the log. When a leader tells a replica to install a seed, Ratis
+     * writes the leader's configuration to that file, even if it is uncommitted. A later leader may append a different
+     * configuration at the same index, and the file is updated only when that entry is applied.
      */
     private Optional<String> conflictingMembers() {
         return scan.votes()

@@ -47,8 +47,8 @@ public final class GroupRecovery {
     public Optional<ReplicaState> state(UUID groupId) {
         try {
             RaftServer.Division division = server.getDivision(RaftGroupId.valueOf(groupId));
-            // A replica that is opening or closing has no position, and must not be taken for an empty one. So this
-            // call throws until the log is loaded, and the replica must still be alive afterwards.
+            // A replica that is opening or closing has no position, and must not be mistaken for an empty one. This
+            // call throws while the replica is opening, and the isAlive check below detects that it is closing.
             division.getRaftLog();
             var state = new ReplicaState(
                     division.getInfo().getCurrentTerm(),
@@ -87,10 +87,9 @@ public final class GroupRecovery {
     }
 
     /**
-     * Durably makes the local replica the only voter of its group, and leaves the group closed. When it is opened again,
-     * it elects itself and commits its whole log. Entries that only other replicas have are lost. A missing replica is
-     * created empty. Does nothing if the replica was taken over in this term before, so a caller can repeat the call
-     * after a crash.
+     * Durably makes the local replica the only voter of its group, and leaves the group closed. When the replica is
+     * reopened, it elects itself and commits its whole log. Entries that only other replicas have are lost. A missing
+     * replica is created empty. Idempotent for a given term, so a caller can repeat the call after a crash.
      *
      * @param term must be higher than any term that a replica of the group has used
      * @param commands are appended atomically with the new configuration, and so applied before any later proposal

@@ -42,7 +42,7 @@ final class IncomingAppend {
         this.replica = replica;
         this.log = replica.getRaftLog();
         this.appliedTerm = applied.getTerm();
-        // Right after a seed, only the log knows the new position.
+        // Right after a seed is installed, only the log's snapshot index is up to date.
         this.appliedIndex = Math.max(applied.getIndex(), log.getSnapshotIndex());
     }
 
@@ -62,7 +62,7 @@ final class IncomingAppend {
         if (entries.get(0).getTerm() < appliedTerm) {
             throw invalid(entries.get(0), "an entry of term " + appliedTerm + " is applied already");
         }
-        // Ratis keeps the entries that it has, whatever the request says about their content.
+        // Skip the entries that are already in the log: Ratis keeps its own copies, even if the request's differ.
         int known = 0;
         while (known < entries.size()
                 && isInLog(entries.get(known).getTerm(), entries.get(known).getIndex())) {
@@ -81,10 +81,13 @@ final class IncomingAppend {
         }
     }
 
-    /** Only the first entry of a log, or the first after a snapshot, needs no previous one. Ratis asserts that. */
+    /**
+     * Whether a request that starts at this index may omit the previous entry. Ratis asserts that this happens only at
+     * the start of the log or right after a snapshot.
+     */
     private boolean mayLackPrevious(long index) {
         SnapshotInfo checkpoint = replica.getStateMachine().getLatestSnapshot();
-        // Right after a seed, only the log knows the new position.
+        // Right after a seed is installed, only the log's snapshot index is up to date.
         long snapshotIndex = Math.max(
                 log.getSnapshotIndex(), checkpoint == null ? RaftLog.INVALID_LOG_INDEX : checkpoint.getIndex());
         return index == RaftLog.LEAST_VALID_LOG_INDEX || index == snapshotIndex + 1;

@@ -219,7 +219,8 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
                 ProposalRouter.forwarderOf(request.getMessage())
                         .ifPresent(nodeId -> machine.validateForwarded(Bytes.buffer(proposal.command()), nodeId));
             } catch (RuntimeException e) {
-                // Ratis' retry cache keeps the exception for seconds, and its cause or message may hold the command.
+                // Drop the cause and truncate the message. Either may contain the command, and Ratis' retry cache keeps
+                // the exception for seconds.
                 transaction.setException(new ProposalRejectedException(
                         Ascii.truncate(String.valueOf(e.getMessage()), MAX_REASON_LENGTH, "...")));
             }
@@ -341,8 +342,9 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     }
 
     /**
-     * Ratis reports the end of a leadership on another thread, possibly before its start. It changes the role first, so
-     * either the check here sees the end, or {@link #notifyNotLeader} is still to come.
+     * Tells the state machine that this replica leads, and revokes that if leadership is already lost. Ratis calls
+     * {@link #notifyNotLeader} on another thread, possibly before this method runs. But Ratis changes the role first,
+     * so either the check here sees the new role, or {@code notifyNotLeader} is still to come.
      */
     private void beginLeadership(long term) {
         machine.leaderReady(term);
@@ -437,8 +439,8 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         if (leader == null || firstInLog.getIndex() <= RaftLog.LEAST_VALID_LOG_INDEX) {
             return Optional.empty();
         }
-        // The seed must include all entries of the local log, because the leader may count them as replicated. It
-        // cannot be required to include the leader's first entry, which may be uncommitted until this replica has it.
+        // The seed must include all entries of the local log, because the leader may count them as replicated. The seed
+        // need not include the leader's first entry: committing that entry may require this replica's acknowledgement.
         long needed = Math.max(firstInLog.getIndex() - 1, group().lastIndex());
         return machine.seed(seedSources(leader), needed)
                 .map(position -> TermIndex.valueOf(position.term(), position.index()));

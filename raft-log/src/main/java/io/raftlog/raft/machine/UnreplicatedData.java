@@ -91,9 +91,9 @@ final class UnreplicatedData {
     }
 
     /**
-     * Copies the data of applied entries that still wait for a slow follower. Their requests are answered and no longer
-     * counted, but a small batch would retain the whole array of its request. Data that is not on disk yet is left
-     * alone, because it is usually released right after its flush.
+     * Copies the data of applied entries that still wait for a slow follower. Without the copy, a small batch would
+     * retain the whole array of its produce request, which no budget counts once the request is answered. Data that is
+     * not on disk yet is not copied, because it is usually released right after its flush.
      */
     synchronized void detach(long applied) {
         long upTo = Math.min(applied, onDisk);

@@ -17,8 +17,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * A bounded queue of proposals. One thread starts them in order, while fewer than a limit are in flight. A proposal
- * that finds the queue full, or that waits for most of its timeout, is rejected without being started.
+ * A bounded queue of proposals. One thread starts them in order, with a limit on the number in flight. A proposal is
+ * rejected without being started if the queue is full, or if it has waited for three quarters of its timeout.
  *
  * <p>Thread-safe.
  *
@@ -64,7 +64,8 @@ final class ProposalQueue<T> implements AutoCloseable {
      * fails with {@link ProposalRejectedException} if the proposal was not started, and with {@link TimeoutException}
      * if it was started and is not complete within the timeout.
      *
-     * @param proposal starts the proposal; may block. Its future is completed at the timeout
+     * @param proposal starts the proposal; may block. The queue fails the future that it returns when the timeout
+     *     expires
      */
     synchronized CompletableFuture<T> add(Id id, int bytes, Duration timeout, Supplier<CompletableFuture<T>> proposal) {
         Queued first = pending.get(id);
@@ -86,14 +87,15 @@ final class ProposalQueue<T> implements AutoCloseable {
         pending.put(id, queued);
         waiting.add(queued);
         pendingBytes += bytes;
-        // A proposal that started in its last quarter would probably time out, and then its outcome would be unknown.
+        // A proposal that is started in the last quarter of its timeout would probably time out with an unknown
+        // outcome, so it is rejected instead.
         long lastQuarter = timeout.toNanos() / 4;
         queued.schedule(() -> queued.rejectIfWaiting(lastQuarter), timeout.toNanos() - lastQuarter);
         thread.execute(this::startNext);
         return queued.result;
     }
 
-    /** Each pending proposal has a slot. One that has timed out while it waited counts as evicted. */
+    /** Reports each pending proposal as a used slot, and each that timed out before its start as an eviction. */
     synchronized SlotPool.Usage usage() {
         return new SlotPool.Usage(limits.pending(), pending.size(), expired, refused);
     }

@@ -67,13 +67,14 @@ public final class ProposalRouter {
     /** The estimated heap of a pending proposal without its command. */
     private static final int OVERHEAD_BYTES = 512;
 
-    /** The longest command fits into an empty queue, whatever the heap. */
+    /** The byte limit is at least 2 MiB, so that the largest command fits into an empty queue on any heap. */
     private static final ProposalQueue.Limits SENDER_LIMITS =
             new ProposalQueue.Limits(128, 10_000, Math.max(2 << 20, HeapShare.PROPOSALS.bytes()));
 
     /**
-     * Far fewer are in flight than Ratis' 4,096 pending requests, which the group's own proposals need too. The
-     * commands need no share here: they are counted in this node's sender queue, or as frames of the Raft port.
+     * The in-flight limit is far below Ratis' limit of 4,096 pending requests, to leave room for the group's own
+     * proposals. This queue needs no heap share: its commands are already counted, either in this node's sender queue
+     * or as frames of the Raft port.
      */
     private static final ProposalQueue.Limits LEADER_LIMITS = new ProposalQueue.Limits(256, 2_048, 16 << 20);
 

@@ -30,7 +30,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 record CoalescedHeartbeat(RaftPeerId leader, List<Led> groups) {
     private static final int GROUP_BYTES = 3 * Long.BYTES;
 
-    /** The most groups in one message, so that it counts as a control frame. Each takes 300 bytes of heap. */
+    /**
+     * The maximum number of groups in one message. It keeps the frame small enough to be admitted when memory is
+     * scarce; see {@link ConnectionBudget}. Each group takes 300 bytes of heap.
+     */
     static final int MAX_GROUPS = 2_048;
 
     /** @param term the term in which the sending node leads the group */

@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slot of an accepted connection, and the memory of the frame that it is reading. Votes and heartbeats share the
- * connection with appends, and must always get through. So they are admitted even if the pool is exhausted, and the
- * reader waits only briefly for the memory of other frames before it skips them.
+ * The slot of an accepted connection, and the memory of the frame that the connection is reading. Votes and heartbeats
+ * share the connection with appends, and must always get through. So these control frames are admitted even if the pool
+ * is exhausted. For any other frame the reader waits only briefly for memory, and then skips the frame.
  *
  * <p>Confined to the connection's reader thread, except for {@link #markActive} and {@link #isUsed}.
  */
@@ -24,8 +24,9 @@ final class ConnectionBudget implements Frame.Memory {
     private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
-     * Each byte of a frame allows this much waiting. A vote has at most 16 MiB of appends ahead of it, so their waits add
-     * up to one more second. Nothing is skipped while the node takes 16 MiB per second.
+     * The wait for memory that each byte of a frame adds to the allowance. At most 16 MiB of appends are ahead of a
+     * vote, so they delay it by at most one second on top of {@link #MAX_WAIT_NANOS}. No frame is skipped as long as
+     * the node processes 16 MiB per second.
      */
     private static final long WAIT_NANOS_PER_BYTE = 60;
 
@@ -69,8 +70,9 @@ final class ConnectionBudget implements Frame.Memory {
     }
 
     /**
-     * A small append may be the heartbeat of one group. But it may also have entries and wait for the disk, like a
-     * proposal, so these two kinds leave half of the exemption to the others.
+     * Whether a frame may be admitted outside the pool's capacity. Small appends qualify, because they may be
+     * heartbeats. But appends and proposals may hold their memory while they wait for the disk, so they may use only
+     * half of {@link #EXEMPT_BYTES}.
      */
     private boolean isExempt(FrameKind kind, int frameBytes) {
         exempt.removeIf(lease -> lease.bytes() == 0);
@@ -112,8 +114,8 @@ final class ConnectionBudget implements Frame.Memory {
     }
 
     /**
-     * Records that a call or a stream has arrived. The slot of an unknown caller stays unused, so such callers evict
-     * each other and share one memory owner, however many addresses they have.
+     * Records that a call or a stream has arrived. The slot of an unknown caller is not marked as used. So unknown
+     * callers evict each other, and count as one owner in the memory pool however many addresses they have.
      */
     void markUsed(boolean byKnownNode) {
         used = true;
@@ -121,7 +123,10 @@ final class ConnectionBudget implements Frame.Memory {
         markActive();
     }
 
-    /** No connection counts as busy, because a caller could then protect its connections by opening streams. */
+    /**
+     * Records activity of a known node. The slot is never marked as busy, because a caller could then protect its
+     * connections from eviction by opening streams.
+     */
     void markActive() {
         if (knownNode) {
             slot.markActive(false);

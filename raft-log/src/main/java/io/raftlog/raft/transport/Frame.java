@@ -17,7 +17,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * <pre>
  * int  length of what follows
  * byte kind, a {@link FrameKind}
- * long correlation id; a reply has the id of its request ...  payload
+ * long correlation id; a reply has the id of its request
+ * ...  payload
  * </pre>
  *
  * <p>Immutable.
@@ -73,9 +74,10 @@ record Frame(FrameKind kind, long call, Payload payload) {
         Memory UNLIMITED = (kind, bytes, total) -> true;
 
         /**
-         * Lets the buffer of a payload of {@code total} bytes grow to {@code bytes}. May block.
+         * Reserves memory so that the buffer can grow to {@code bytes}, out of a payload of {@code total} bytes. May
+         * block.
          *
-         * @return false if there is no memory; the frame then has none left
+         * @return false if no memory is available; the frame's earlier reservations are then released
          */
         boolean reserve(FrameKind kind, int bytes, int total) throws IOException;
 

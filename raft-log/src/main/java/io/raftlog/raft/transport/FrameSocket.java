@@ -21,7 +21,10 @@ final class FrameSocket implements Closeable {
     static final int CONNECT_TIMEOUT_MS = 1000;
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** A handshake is too small to need a lease, so unidentified callers cannot compete with nodes for memory. */
+    /**
+     * Limits the size of a handshake instead of leasing memory for it, so that unidentified callers cannot compete with
+     * nodes for the pool.
+     */
     private static final Frame.Memory HANDSHAKE = FrameSocket::checkHandshakeSize;
 
     private final Socket socket;
@@ -77,7 +80,7 @@ final class FrameSocket implements Closeable {
         }
     }
 
-    /** Like {@link #read()}, but the frame stays counted in {@code memory}. */
+    /** Like {@link #read()}, but reserves the frame's buffer from {@code memory} and does not release it. */
     Frame read(Frame.Memory memory) throws IOException {
         try {
             return Frame.readFrom(in, memory);

@@ -23,7 +23,7 @@ final class PeerAdmission {
     private final ClusterNodes nodes;
     private final RaftServer server;
 
-    /** Refusals are no warnings, because they are normal while a node joins. */
+    /** Refusals are logged at INFO level, because they are normal while a node joins. */
     private final ThrottledLog refusals = new ThrottledLog(LOG::info);
 
     PeerAdmission(ClusterNodes nodes, RaftServer server) {
@@ -141,10 +141,10 @@ final class PeerAdmission {
     }
 
     /**
-     * Whether an unknown node may be the leader of the metadata group. Such a leader has joined while this replica was
-     * behind, and only its entries can prove that. So a replica accepts an unknown node unless it follows another
-     * leader or is the only voter. A replica that is no voter has no election timeout, and never notices that its
-     * leader is gone.
+     * Whether an unknown node may be the leader of the metadata group. The leader may have joined the cluster while
+     * this replica was behind, and the replica can learn that only from the leader's entries. So a voter accepts an
+     * unknown node, unless it follows another leader or is the only voter. A non-voter always accepts the node, because
+     * it has no election timeout and would never notice that its previous leader is gone.
      */
     private boolean mayLeadMetadata(int nodeId, RaftServer.Division replica) {
         if (!nodes.metadataGroup()

@@ -89,8 +89,8 @@ final class PeerCalls implements PeerListener.Handshakes {
                 admission.requireUnfenced(caller, connection);
                 try {
                     CompletableFuture<Frame.Payload> reply = PeerCalls.this.handle(caller, kind, payload);
-                    // Writing a reply blocks if the caller does not read. That must not stall the thread of a method's
-                    // handler or the apply thread, so one thread for each connection writes their replies.
+                    // Writing a reply blocks if the caller does not read. That must not stall a method's handler or the
+                    // apply thread, so these replies are written by a sequential executor for each connection.
                     return (kind == FrameKind.CALL || kind == FrameKind.PROPOSE) && !reply.isDone()
                             ? reply.whenCompleteAsync((result, failure) -> {}, replies)
                             : reply.whenComplete((result, failure) -> logIfInvalid(caller, kind, failure));
@@ -267,9 +267,9 @@ final class PeerCalls implements PeerListener.Handshakes {
     }
 
     /**
-     * Ratis 3.3.0 stores a configuration on the thread that installs a snapshot, and on the one that applies entries.
-     * Both use the same temporary file without a lock, so the installation is refused until the entry is applied. The
-     * leader retries.
+     * Refuses a snapshot installation while a configuration entry is about to be applied; the leader retries. Ratis
+     * 3.3.0 stores the configuration both when it installs a snapshot and when it applies such an entry. The two
+     * threads would write the same temporary file without a lock.
      */
     private static void requireNoConfigurationToApply(RaftServer.Division replica) throws ServerNotReadyException {
         long applied = replica.getInfo().getLastAppliedIndex();
@@ -283,10 +283,10 @@ final class PeerCalls implements PeerListener.Handshakes {
      * Removes the configuration from a request in two cases that Ratis 3.3.0 mishandles.
      *
      * <ul>
-     *   <li>This node has it already. Ratis would clear the configuration briefly. An election that started in that
+     *   <li>This node already has the configuration. Ratis would clear it briefly. An election that started in that
      *       window would conclude that this node is not a member, and close the group.
-     *   <li>It removes the leader. Ratis would throw halfway, and then refuse all appends until the next restart. This
-     *       node gets such a configuration, or the one that replaces it, with the next entries or notifications.
+     *   <li>The configuration removes the leader. Ratis would throw halfway, and then refuse all appends until the next
+     *       restart. This node receives the configuration, or its successor, with later entries or notifications.
      * </ul>
      */
     private InstallSnapshotRequestProto withoutHarmfulConfiguration(InstallSnapshotRequestProto request)

@@ -24,8 +24,8 @@ public final class PeerIds {
     }
 
     /**
-     * Returns the node id in a peer id from the network, or 0 if the bytes are no peer id. Such bytes must not be
-     * passed to {@link RaftPeerId#valueOf}, which keeps every id for ever.
+     * Returns the node id in a peer id from the network, or 0 if the bytes are not a valid peer id. Invalid bytes must
+     * not be passed to {@link RaftPeerId#valueOf}, which caches every id forever.
      */
     static int parse(ByteString peer) {
         if (peer.size() < 2 || peer.byteAt(0) != 'n' || peer.byteAt(1) == '0') {

@@ -74,14 +74,14 @@ final class PeerListener implements Closeable {
     /** Reading from a connection pauses while its unwritten replies exceed this size. */
     private static final long MAX_UNREAD_BYTES = 32 << 10;
 
-    /** Limits the text of a failure reply. The text may quote the request, and no lease counts it. */
+    /** Limits the text of a failure reply, because the text may quote the request and no budget counts it. */
     private static final int MAX_REASON_LENGTH = 2_000;
 
     private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
 
     /**
-     * A call is abandoned after this many timeouts. Ratis never answers the appends that are in a log's queue when their
-     * group closes, and their leases would exhaust the pool for good.
+     * An unanswered call's memory lease is released after this many timeouts. Ratis never answers the appends that are
+     * still queued when their group closes, so their leases would leak and exhaust the pool.
      */
     private static final int ABANDONED_AFTER_TIMEOUTS = 10;
 
@@ -127,7 +127,8 @@ final class PeerListener implements Closeable {
     private void accept() {
         SlotPool slots = budgets.peerConnections();
         while (!closed) {
-            // An evicted connection keeps its thread and its buffers while it waits for memory or for a handler.
+            // Stop accepting while many evicted connections are still closing. Each keeps its thread and its buffers
+            // while it waits for memory or for a handler.
             if (slots.closing() > slots.limit() / 2) {
                 LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
                 continue;

@@ -53,7 +53,7 @@ final class PeerMethods implements PeerPort {
     private static final int MAX_REQUEST_BYTES = 2 << 20;
     /** The most list entries in the request of a call. A recovery order has several for each partition. */
     static final int MAX_ENTRIES = 200_000;
-    /** Larger requests are handled one at a time, because their objects can take 30 times their size. */
+    /** Requests above this size are handled one at a time, because parsing can expand them 30 times on the heap. */
     private static final int SMALL_REQUEST_BYTES = 16 << 10;
 
     private final Peers peers;

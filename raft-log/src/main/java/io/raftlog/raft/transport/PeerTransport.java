@@ -58,8 +58,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The RPC transport between Raft servers. All groups share one connection from each node to each other node.
  *
- * <p>Ratis' gRPC transport opens two streams for each group and follower, and a record passes through six threads. Each thread switch costs as much as writing the record. In this transport, the thread that creates an
- * append also writes it, and the thread that reads it also handles it.
+ * <p>Ratis' gRPC transport opens two streams for each group and follower, and a record passes through six threads. Each
+ * thread switch costs as much as writing the record. In this transport, the thread that creates an append also writes
+ * it, and the thread that reads it also handles it.
  *
  * <p>Thread-safe.
  */
@@ -81,7 +82,10 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     private static final Duration CALL_THREAD_KEEP_ALIVE = Duration.ofSeconds(10);
 
-    /** The limit for each peer. The appends of two leaders fit into a follower's pool without its reserve. */
+    /**
+     * The limit for the in-flight appends to each peer. With 7/16 of the pool each, the appends from two nodes fit into
+     * a follower's memory pool without using its reserve, the last eighth.
+     */
     private static final long MAX_IN_FLIGHT_BYTES = Math.min(16 << 20, HeapShare.PEER_FRAMES.bytes() * 7 / 16);
 
     private static final long MAX_CATCH_UP_BYTES = 4 << 20;

@@ -62,10 +62,13 @@ final class RaftMessages {
     /** The size of the largest message that has no entries. */
     private static final int MAX_CONTROL_BYTES = 64 << 10;
 
-    /** A list element counts as this many fields, because its 2 bytes can take a hundred on the heap. */
+    /** A list element counts as this many fields, because 2 bytes on the wire can take 100 bytes of heap. */
     private static final int ELEMENT_WEIGHT = 16;
 
-    /** The most protobuf fields in an append. An entry with a command counts 25, and one with 10 peers 238. */
+    /**
+     * The maximum number of protobuf fields in an append. An entry with a command counts as 25 fields, and a
+     * configuration entry with 10 peers as 238.
+     */
     private static final int MAX_APPEND_FIELDS = 256 * RequestEntries.MAX_ENTRIES;
 
     private static final int MAX_CONTROL_FIELDS = 2 * ELEMENT_WEIGHT * MAX_PEERS;
@@ -109,7 +112,7 @@ final class RaftMessages {
             FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
             left -= field != null && field.isRepeated() ? ELEMENT_WEIGHT : 1;
             require(left >= 0 && wireType != WireFormat.WIRETYPE_START_GROUP, "too many fields");
-            // No node sends a packed list, and its elements would not be counted.
+            // Reject lists of numbers: no node sends them, and this loop would not count the elements of a packed list.
             require(field == null || !field.isPackable(), "it has a list of numbers");
             if (field != null
                     && field.getType() == FieldDescriptor.Type.MESSAGE
@@ -133,7 +136,7 @@ final class RaftMessages {
 
     static void check(ReadIndexRequestProto readIndex) throws IOException {
         require(readIndex.getClientRequest().hasRead(), "its client request is not a read");
-        // Ratis keeps every peer id that it converts; see PeerIds.parse.
+        // Allow no peer ids other than the envelope's, because Ratis caches every id forever; see PeerIds.parse.
         RaftRpcRequestProto envelope = readIndex.getServerRequest();
         RaftRpcRequestProto client = readIndex.getClientRequest().getRpcRequest();
         require(
@@ -236,7 +239,7 @@ final class RaftMessages {
         checkReply(request.getServerRequest(), request.getLeaderTerm(), reply.getServerReply(), reply.getTerm());
         require(reply.getServerReply().getCallId() == request.getServerRequest().getCallId(), "it names another call");
         require(reply.getResult() != AppendEntriesReplyProto.AppendResult.UNRECOGNIZED, "its result is unknown");
-        // A higher match index would commit entries that the follower does not have.
+        // A match index beyond the request's last entry would commit entries that the follower does not have.
         int count = request.getEntriesCount();
         long last = count == 0
                 ? RaftLog.INVALID_LOG_INDEX

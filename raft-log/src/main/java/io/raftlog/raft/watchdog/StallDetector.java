@@ -41,8 +41,8 @@ final class StallDetector {
     /**
      * A detected stall, which requires halting the process unless starvation explains it.
      *
-     * @param persists whether a later progress of the group still shows the stall; null if the group is closed, which
-     *     starvation cannot explain
+     * @param persists tests whether a later sample of the group's progress still shows the stall; null if the group is
+     *     closed, which starvation cannot explain
      */
     record Stall(UUID group, String reason, @Nullable Predicate<GroupProgress> persists) {}
 

@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A checker thread inspects the groups. A deadlock would hang it, so a supervisor thread monitors the checker.
  *
- * <p>A thread that is starved of CPU makes no progress either. So before the watchdog halts, it spends CPU time itself.
- * The scheduler shares the CPU evenly among runnable threads, so a starved thread gets as much meanwhile, and advances.
- * A thread that waits for a deadlocked lock or a stuck disk does not.
+ * <p>A thread that is starved of CPU makes no progress either. To rule out starvation, the watchdog spins for a fixed
+ * amount of CPU time before it halts. The scheduler is fair, so a starved thread gets as much CPU time meanwhile, and
+ * makes progress. A thread that is deadlocked or blocked on a stuck disk stays stalled.
  *
  * <p>Thread-safe.
  */
@@ -38,7 +38,7 @@ public final class Watchdog implements AutoCloseable {
     /** The timeout is long enough that a slow disk does not count as a stall. */
     private static final int STALL_TIMEOUT_SECONDS = 30;
 
-    /** The CPU time that confirms a stall, for each second of the timeout. */
+    /** The CPU time of one spin. Confirming a stall takes as many spins as the stall timeout has seconds. */
     private static final Duration CPU_SLICE = Duration.ofMillis(100);
 
     private final int stallTimeoutSeconds;
@@ -137,8 +137,7 @@ public final class Watchdog implements AutoCloseable {
      * What the supervisor sees of the checker. Any change counts as progress: a lock that changes its owner is
      * contended, not deadlocked.
      *
-     * @param lockOwners the ids of the thread that the checker waits for, of the thread that this one waits for, and so
-     *     on
+     * @param lockOwners the wait-for chain as thread ids, starting with the owner of the lock that blocks the checker
      */
     private record CheckerState(long completed, List<Long> lockOwners) {}
 

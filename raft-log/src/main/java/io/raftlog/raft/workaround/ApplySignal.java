@@ -8,8 +8,8 @@ import org.apache.ratis.util.AwaitForSignal;
 /**
  * Wakes a group's apply thread when new entries are committed. Replaces Ratis' own signal.
  *
- * <p>Defect: a signal between the thread's check and its wait is lost, so that entries are applied up to 100 ms late
- * and the thread polls ten times a second.
+ * <p>Defect: a signal between the thread's check and its wait is lost. The thread therefore polls ten times a second,
+ * and entries are applied up to 100 ms late.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code QuietThreadsTest}
  */
 public final class ApplySignal extends AwaitForSignal {

@@ -16,7 +16,10 @@ import java.util.function.Predicate;
  * <p>Thread-safe.
  */
 public final class ExpectedCloses {
-    /** The most deleted groups that are remembered. A group's last callbacks end long before so many others go. */
+    /**
+     * The maximum number of deleted groups to remember. The oldest group is evicted first, long after its last
+     * callbacks have ended.
+     */
     static final int MAX_DELETED = 4_096;
 
     private final Set<UUID> groups = ConcurrentHashMap.newKeySet();

@@ -58,8 +58,8 @@ final class LogWriterBuffer {
     }
 
     /**
-     * @param directory a directory on a real disk. {@code /tmp} may be a tmpfs: while that is full, the first use of a
-     *     page causes a bus error, which ends the thread
+     * @param directory a directory on a real disk. {@code /tmp} may be a tmpfs. If a tmpfs is full, the first access to
+     *     a mapped page causes a bus error, which kills the writer thread
      */
     private static ByteBuffer emptyPages(int bytes, Path directory) throws IOException {
         Path file = Files.createTempFile(directory, "raftlog", ".buffer");

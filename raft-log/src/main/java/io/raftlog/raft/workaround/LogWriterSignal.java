@@ -70,7 +70,7 @@ public final class LogWriterSignal implements Condition {
     }
 
     /**
-     * Waits until there is work or the group is closing. Always returns 0, which Ratis treats as a timeout and rechecks
+     * Waits until there is work or the group is closing. Always returns 0, so that Ratis assumes a timeout and rechecks
      * its state.
      */
     @Override

@@ -12,7 +12,7 @@ import org.apache.ratis.util.ResourceSemaphore;
  * takes a proposal in between, releasing its permit throws. Neither thread then completes that proposal.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code ProposalPermitsTest}
  *
- * <p>Thread-safe. The permits stay in Ratis' semaphore, so it can be wrapped while it is in use.
+ * <p>Thread-safe. This wrapper delegates to Ratis' semaphore, so it can be installed while permits are held.
  */
 public final class ProposalPermits extends ResourceSemaphore {
     private static final long serialVersionUID = 1;

@@ -26,7 +26,7 @@ final class RatisInternals {
         field(declaring, name).set(owner, value);
     }
 
-    /** Calls the method with this name and number of parameters that the target's own class declares. */
+    /** Calls a method, found by its name and parameter count. Inherited methods are not searched. */
     static @Nullable Object call(Object target, String name, Object... arguments) throws ReflectiveOperationException {
         Method method = Arrays.stream(target.getClass().getDeclaredMethods())
                 .filter(each -> each.getName().equals(name) && each.getParameterCount() == arguments.length)

@@ -20,7 +20,8 @@ public final class StoredMembers {
     private StoredMembers() {}
 
     /**
-     * Returns why Ratis could not load the stored members together with the log's configuration entries; empty if it can.
+     * Describes a conflict between the stored members and the log's configuration entry at the same index; empty if
+     * there is none. Ratis cannot load a group with such a conflict.
      *
      * @param stored a valid configuration entry, serialized
      */

@@ -24,15 +24,15 @@ public final class SyncedDirectory {
     private final Disk disk;
     private final Path directory;
     /**
-     * The directory's last observed modification time. {@link #seenNanos} is when it was first observed, on a different
-     * clock.
+     * The directory's last observed modification time. {@link #seenNanos} is the {@code System.nanoTime()} at which
+     * this value was first observed.
      */
     private @Nullable FileTime seen;
 
     private long seenNanos;
     /**
-     * Whether the directory was synced late enough that any unsynced change must have a modification time other than
-     * {@link #seen}.
+     * Whether the directory was synced after the clock tick of {@link #seen} had passed. If so, any later change alters
+     * the modification time.
      */
     private boolean settled;
 

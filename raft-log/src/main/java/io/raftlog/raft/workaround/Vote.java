@@ -62,7 +62,8 @@ public record Vote(long term, String votedFor) {
     }
 
     /**
-     * Whether replacing this vote with {@code other} would lose it, and so allow the replica to vote twice in one term.
+     * Whether {@code other} has an older term, or drops or changes the vote cast in this term. Storing {@code other}
+     * would then allow the replica to vote twice in one term.
      */
     public boolean isForgottenBy(Vote other) {
         return other.term < term || (other.term == term && !votedFor.isEmpty() && !votedFor.equals(other.votedFor));

@@ -25,9 +25,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * Ratis 3.3.0 · Upstream: none found for the files, second vote caused by RATIS-1995 · Test: {@code TornVotesTest},
  * {@code VoteBackupProperties}
  *
- * <p>A vote is in the copy before it is sent to any other node. So if the copy is older than the Raft log, this
- * replica has sent no vote in the terms between. Within a term the vote in the copy never changes. A vote is sent only
- * if the copy confirms it, so at most one is sent per term (Raft, section 5.2).
+ * <p>A vote is written to the backup before it is sent to any other node. So if the backup has an older term than the
+ * Raft log, this replica has sent no vote in the later terms. Within a term, a vote in the backup never changes. A vote
+ * is sent only if it matches the backup, so at most one vote is sent per term (Raft, section 5.2).
  *
  * <p>The file is preallocated, so writes succeed on a full disk. Two slots of 8 KiB are written
  * in turn:
@@ -39,8 +39,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * </pre>
  *
  * <p>A torn write leaves the other slot intact and loses nothing: the new vote was not sent yet, Ratis' own files were
- * complete, and the next start writes both slots again. If only one slot is intact, the other may have held a later
- * vote. The copy is then only a lower bound for the vote, and nothing is restored from it.
+ * complete, and the next start writes both slots again. However, a damaged slot may also have held a later vote that
+ * was sent. So a backup with only one intact slot is just a lower bound for the vote, and nothing is restored from it.
  *
  * <p>The file is in the group's directory, and is moved and deleted with the Raft log. Thread-safe.
  */
@@ -142,8 +142,8 @@ public final class VoteBackup {
      * Durably updates the backup from the original files, if they have changed. A different vote in the same term does
      * not replace the one in the backup.
      *
-     * @throws IOException also if the files are damaged, or have an older term than the backup: no vote may then be
-     *     sent
+     * @throws IOException if I/O fails, or if the original files are damaged or have an older term than the backup. The
+     *     caller must then send no vote
      */
     public synchronized void settle() throws IOException {
         Path current = VoteFiles.current(directory);

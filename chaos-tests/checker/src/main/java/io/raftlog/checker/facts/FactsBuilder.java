@@ -28,7 +28,7 @@ final class FactsBuilder {
     private final ToLongFunction<String> logStart;
     private final Map<String, PartitionFacts> partitions = new TreeMap<>();
     private final Map<String, List<Operation>> byFunction = new HashMap<>();
-    /** Sends with an unknown outcome that nevertheless have an offset. */
+    /** Sends that have an offset but an unknown outcome. Their offsets count only if a read proves the send. */
     private final List<Operation> unproven = new ArrayList<>();
 
     FactsBuilder(History history, ToLongFunction<String> logStart) {

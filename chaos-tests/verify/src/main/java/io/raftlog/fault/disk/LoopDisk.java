@@ -129,8 +129,9 @@ public final class LoopDisk implements AutoCloseable {
     }
 
     /**
-     * A mount namespace that another process has created keeps its own copy of the mount, and with it the file system
-     * that was shut down. Mounting the same image would return that file system, on which every access fails.
+     * Replaces the image with a copy, so that the next mount gets a new file system instance. Another process's mount
+     * namespace may still hold the instance that was shut down. Mounting the same image would reuse that instance, on
+     * which every access fails.
      */
     private void replaceImageByCopy() {
         String copy = image + ".copy";

@@ -76,19 +76,25 @@ public enum Attack {
     TAGGED_FIELDS(Attack::taggedFields),
     /** Lists with more entries than a request may have: flat, nested and compressed. */
     HUGE_LISTS(Attack::hugeLists),
-    /** Lists that repeat a name with a large response. */
+    /** Requests that repeat one name many times, where each occurrence asks for a large response. */
     REPEATED_NAMES(Attack::repeatedNames),
     /** Lists whose keys are equal, or have the same hash code, in requests and in their responses. */
     COLLIDING_KEYS(Attack::collidingKeys),
-    /** Small requests that take far more memory than their size: a long group id in each key, and dry runs. */
+    /**
+     * Small requests that need far more memory than their size: an offset commit whose long group id is copied into the
+     * key of each offset, and dry runs that create many partitions.
+     */
     AMPLIFIED_REQUESTS(Attack::amplifiedRequests),
-    /** Small batches that decompress to the maximum size, in every codec, and concurrent searches by time in them. */
+    /**
+     * Small batches that decompress to the maximum size, in every codec. Concurrent ListOffsets requests then search
+     * these batches by timestamp.
+     */
     DECOMPRESSION_BOMBS(Attack::decompressionBombs),
-    /** Batches with the id of another producer, and with a payload that its codec cannot read. */
+    /** Batches with another producer's id. One of them also has a payload that cannot be decompressed. */
     FORGED_BATCHES(Attack::forgedBatches),
-    /** A client id that contains a line of a log. */
+    /** Log injection: a client id that contains a newline and a forged log line. */
     FORGED_LOG_LINES(Attack::forgedLogLines),
-    /** Names that would leave a directory, and requests for a replica's files from an unknown node. */
+    /** Names that attempt path traversal, and requests for a replica's files from an unknown node. */
     PATHS(Attack::paths),
     /** Proposals, appends and votes from an unknown node, and from a caller that poses as another node. */
     FORGED_RAFT_FRAMES(Attack::forgedRaftFrames),
@@ -100,17 +106,20 @@ public enum Attack {
     IDLE_CONNECTIONS(Attack::idleConnections),
     /** Thousands of Kafka clients that each make a request and stay connected, as behind a proxy. */
     MANY_CLIENTS(Attack::manyClients),
-    /** HTTP requests that end after their first byte, or within their headers. */
+    /** HTTP requests that stall after their first byte, within their headers, or before their body. */
     SLOW_HTTP(Attack::slowHttp),
     /** Floods of HTTP/2 frames that cost the caller less than the node. */
     HTTP2_FLOODS(Attack::http2Floods),
-    /** Random bytes, impossible lengths and serialized Java objects, also behind a valid beginning. */
+    /** Random bytes, impossible lengths and serialized Java objects, sent alone or after a valid preamble or header. */
     NOISE(Attack::noise),
-    /** Group members and idempotent producers, until the node refuses more. */
+    /** New group members and idempotent producers, added until the node refuses more. */
     STATE_FLOOD(Attack::stateFlood),
     /** A request for a hundred topics, and many requests that each create the same topic automatically. */
     TOPIC_FLOOD(Attack::topicFlood),
-    /** More concurrent changes of the metadata than the Raft port has threads, and clients that miss their topics. */
+    /**
+     * More concurrent metadata changes than the Raft port has threads, and Metadata requests that auto-create missing
+     * topics.
+     */
     PROPOSAL_FLOOD(Attack::proposalFlood);
 
     /** The number of connections of {@link #MANY_CLIENTS}. Each of the attacker's addresses has more than 1,000. */
@@ -134,7 +143,7 @@ public enum Attack {
         this.launcher = launcher;
     }
 
-    /** Whether the attack's effect outlasts it. It leaves topics or settings, or fills a limit of the cluster. */
+    /** Whether the attack has a lasting effect: it leaves topics or settings behind, or exhausts a cluster limit. */
     public boolean leavesState() {
         return this == STATE_FLOOD || this == TOPIC_FLOOD || this == PROPOSAL_FLOOD;
     }
@@ -177,7 +186,7 @@ public enum Attack {
                     .putShort((short) 3)
                     .putInt(1)
                     .putShort((short) 0);
-            // The rest of the array is zeros, and two zeros are an empty field.
+            // The rest of the array is zeros. Each pair of zero bytes encodes an empty tagged field.
             ByteUtils.writeUnsignedVarint(fields, request);
             attacker.request(target.kafka(), 1, request.array());
         }
@@ -214,14 +223,15 @@ public enum Attack {
     }
 
     private static void collidingKeys(Target target, Attacker attacker, Random random) throws IOException {
-        // The topics have no name and no partitions. Each is six zeros, which replace an empty list.
+        // Replace the request's empty topic list with topics that have no name and no partitions. Each such topic is
+        // encoded as six zero bytes.
         int topics = 8_000;
         byte[] empty = KafkaFrames.unframed(new ProduceRequestData().setAcks((short) -1), 3, "hostile");
         ByteBuffer produce =
                 ByteBuffer.allocate(empty.length + 6 * topics).put(empty).putInt(empty.length - Integer.BYTES, topics);
         attacker.request(target.kafka(), CONCURRENCY, KafkaFrames.framed(produce.array()));
 
-        // "Aa" and "BB" have the same hash code, and so have all texts of the same number of them.
+        // "Aa" and "BB" have the same hash code, so all equally long strings built from these two blocks collide.
         List<String> names = IntStream.range(1 << 12, 1 << 13)
                 .mapToObj(
                         bits -> Integer.toBinaryString(bits).replace("0", "Aa").replace("1", "BB"))
@@ -331,7 +341,7 @@ public enum Attack {
         }
     }
 
-    /** Returns a request that does not wait for the leaders of its topics. */
+    /** Returns a CreateTopics request with a timeout of zero, so that the node does not wait for leaders. */
     private static byte[] createTopics(Stream<String> names) {
         var request = new CreateTopicsRequestData().setTimeoutMs(0);
         names.forEach(name -> request.topics()
@@ -354,12 +364,13 @@ public enum Attack {
                             target.raft(), 1, Bytes.concat(RaftFrames.open(target.clusterId(), sender), frame));
                 }
             }
-            // All senders at once would exceed the port's connections, and be evicted before their frames are read.
+            // Wait after each sender. Otherwise the connections would exceed the port's limit, and the node would evict
+            // them before it reads their frames.
             attacker.awaitResponses();
         }
     }
 
-    /** Returns the ids that a caller of the Raft port claims: one that no node has, and those of all nodes. */
+    /** Returns the node ids that the attacker claims on the Raft port: an unknown id, and the id of each real node. */
     private static int[] senders(Target target) {
         return IntStream.concat(
                         IntStream.of(RaftFrames.UNKNOWN_NODE),
@@ -445,7 +456,7 @@ public enum Attack {
         }
         for (ApiKeys api : ApiKeys.values()) {
             byte[] header = Bytes.int32(api.id << Short.SIZE | Math.max(0, api.latestVersion()));
-            // Zeros make a valid rest of the header: the correlation id, an empty client id, and no tagged fields.
+            // Seven zero bytes complete the header: the correlation id, an empty client id, and no tagged fields.
             byte[] request = Bytes.concat(header, new byte[7], randomBytes(random, 100));
             attacker.stall(target.kafka(), 1, KafkaFrames.framed(request));
         }
@@ -465,7 +476,8 @@ public enum Attack {
             join.protocols().add(new JoinGroupRequestProtocol().setName("any").setMetadata(new byte[1_000_000]));
             return KafkaFrames.request(join, 3);
         });
-        // A refusal of acks=0 only closes its connection, so one connection of each round has a single producer.
+        // The node refuses a request with acks=0 by closing the connection, without an error code. One connection in
+        // each round therefore sends only a single request, with acks=all, whose response shows the refusal.
         untilRefused(
                 target,
                 attacker,
@@ -475,7 +487,7 @@ public enum Attack {
                         target, 1_000_000L * (connection + 1), connection % CONCURRENCY == 0 ? 1 : 10_000));
     }
 
-    /** Returns one request for each producer. Only the last gets a response. */
+    /** Returns one Produce request for each producer. All but the last have {@code acks=0}, and get no response. */
     private static byte[] newProducers(Target target, long firstId, int count) {
         var record = new SimpleRecord(new byte[0]);
         return repeated(
@@ -487,7 +499,10 @@ public enum Attack {
                         i == count - 1 ? -1 : 0));
     }
 
-    /** Sends requests, several at a time, until one is refused for a limit. */
+    /**
+     * Sends requests in concurrent rounds, until the node refuses one with {@code POLICY_VIOLATION} or
+     * {@code maxRequests} have been sent.
+     */
     private static void untilRefused(
             Target target, Attacker attacker, ApiKeys api, int maxRequests, IntFunction<byte[]> request)
             throws IOException {

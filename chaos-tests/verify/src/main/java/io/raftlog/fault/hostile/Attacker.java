@@ -37,7 +37,10 @@ final class Attacker implements Closeable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
     private static final int CHUNK_BYTES = 256 << 10;
     private static final int UNREAD_BUFFER_BYTES = 4 << 10;
-    /** On the loopback interface, connections come from this many addresses. The first is also that of other clients. */
+    /**
+     * The number of source addresses on the loopback interface. The first is the default address, which the
+     * well-behaved clients use too.
+     */
     private static final int SOURCE_ADDRESSES = 3;
 
     private final Target target;
@@ -101,8 +104,8 @@ final class Attacker implements Closeable {
     }
 
     /**
-     * Sends a complete request on each of several new connections to the Kafka or the Raft port. The node must respond
-     * or close each.
+     * Sends a complete request on each of {@code count} new connections to the Kafka or the Raft port. On each
+     * connection, the node must either respond or disconnect.
      */
     void request(NodeAddress port, int count, byte[] request) throws IOException {
         open(port, count, request, true);
@@ -128,7 +131,8 @@ final class Attacker implements Closeable {
         for (int i = 0; i < count && connections.size() < maxConnections; i++) {
             var connection = new Connection(port, bytes, awaitsResponse);
             connections.add(connection);
-            // A reset leaves no socket in TIME_WAIT, where thousands would use up the ephemeral ports.
+            // Close with a TCP reset to avoid TIME_WAIT. Thousands of sockets in that state would exhaust the ephemeral
+            // ports.
             connection.socket.setOption(StandardSocketOptions.SO_LINGER, 0);
             if (!awaitsResponse) {
                 // Unread responses must pile up in the node, not in this side's socket.
@@ -175,8 +179,9 @@ final class Attacker implements Closeable {
     }
 
     /**
-     * Lets the {@link Bystander} call while the node works on the requests so far. Then blocks until each of them has an
-     * response or a closed connection. The timeout starts again with each one, so a slow machine may take longer.
+     * Runs the {@link Bystander}'s requests while the node works on the attack's requests. Then blocks until each
+     * request of the attack has a response or a closed connection. Any progress restarts the timeout, which allows for
+     * slow machines.
      */
     void awaitResponses() throws IOException {
         flush();

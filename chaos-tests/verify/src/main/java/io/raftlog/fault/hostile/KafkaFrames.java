@@ -15,7 +15,7 @@ import org.apache.kafka.common.utils.Utils;
 
 /** Encodes requests for the Kafka port. */
 public final class KafkaFrames {
-    /** A version that names topics instead of their ids. */
+    /** A version of Produce that identifies topics by name, not by id. */
     private static final short PRODUCE_VERSION = 8;
 
     private static final int CORRELATION_ID = 1;

@@ -14,7 +14,7 @@ import java.util.UUID;
  */
 public final class RaftFrames {
     static final byte APPEND = 1;
-    /** The kinds of requests have ids below this one. */
+    /** The exclusive upper bound for the ids of request kinds. */
     static final int MAX_KIND = 16;
 
     /** A node id that no local cluster has. */
@@ -66,7 +66,7 @@ public final class RaftFrames {
         return frame(VOTE, Bytes.concat(request(group, from, to, term), preVote.toByteArray()));
     }
 
-    /** Returns the frame that opens a stream of a method. */
+    /** Returns the frame that opens a stream for the named method. */
     static byte[] stream(String method) {
         return frame(STREAM, method.getBytes(UTF_8));
     }

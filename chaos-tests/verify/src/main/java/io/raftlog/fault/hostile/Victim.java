@@ -28,7 +28,7 @@ public final class Victim {
     /** How long a caller waits for a response. It is shorter than the timeouts that end a stalled request. */
     public static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The usual number of partitions, with which the topic's metadata is much larger than its name. */
+    /** The usual number of partitions. It is high so that a small Metadata request causes a large response. */
     public static final int PARTITIONS = 50;
 
     private final LocalCluster cluster;
@@ -45,7 +45,7 @@ public final class Victim {
         NewTopic topic = NewTopic.of(topicName)
                 .withPartitions(partitions)
                 .withReplicationFactor(1)
-                // Short-lived segments make the bystander's writes open files.
+                // Roll segments often, so that the node must open new files for the bystander's writes.
                 .withConfig("segment.ms", "1000")
                 .withConfig("max.message.bytes", String.valueOf(RecordBatch.MAX_BYTES));
         Target target = target(cluster, nodeId, request(cluster, admin -> admin.createTopic(topic)));
@@ -81,7 +81,7 @@ public final class Victim {
      * Runs an attack, and closes its connections.
      *
      * @return the responses to the attack's requests on the Kafka port; a closed connection has none
-     * @throws UncheckedIOException if the law is broken; the message names the attack
+     * @throws UncheckedIOException if the invariant of this class is violated; the message names the attack
      */
     public List<AbstractResponse> endure(Attack attack, Random random) {
         try (Attacker attacker = new Attacker(target)) {

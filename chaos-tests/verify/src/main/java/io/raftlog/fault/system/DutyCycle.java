@@ -38,7 +38,7 @@ public final class DutyCycle implements AutoCloseable {
     public static DutyCycle start(long pid, Duration running, Duration stopped) {
         List<String> command = new ArrayList<>();
         if (SystemTool.isInstalled("setsid")) {
-            // In a session of its own, the shell also survives a SIGKILL to this process group.
+            // Give the shell its own session, so that it survives a SIGKILL to this JVM's process group.
             command.add("setsid");
         }
         command.addAll(List.of("sh", "-c", SCRIPT, "raftlog-starve", Long.toString(pid)));
@@ -61,7 +61,7 @@ public final class DutyCycle implements AutoCloseable {
                 open = send(signals, "STOP", stopped) && send(signals, "CONT", running);
             }
         } catch (IOException processExited) {
-            // The shell ends with the process, so nothing is left to resume.
+            // The shell exits when the throttled process is gone, so nothing is left to resume.
             return;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -49,7 +49,7 @@ import picocli.CommandLine.Option;
         subcommands = {VerifyHistory.class})
 public final class VerifyCommand extends Subcommand {
     private static final String ALL = "all";
-    /** Selects a workload that runs all the time, unlike the faults, which run one at a time. */
+    /** The value in {@code --faults} that enables the churn workload. Unlike a fault, it runs all the time. */
     private static final String CHURN = "churn";
 
     private static final String DEFAULT_FAULTS = "kill,pause,restart,cut,one-way,slow,flap";

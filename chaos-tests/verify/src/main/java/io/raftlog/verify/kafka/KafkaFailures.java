@@ -89,7 +89,10 @@ final class KafkaFailures {
         });
     }
 
-    /** A transaction's timeout raises its producer's epoch. Outside of transactions, a stale epoch is an anomaly. */
+    /**
+     * Reports a transactional producer's stale epoch as a transaction timeout, because a timeout bumps the epoch. For
+     * other producers, a stale epoch is an anomaly.
+     */
     static InvalidTxnStateException transactionTimeout(InvalidProducerEpochException stale) {
         return new InvalidTxnStateException(stale.getMessage());
     }

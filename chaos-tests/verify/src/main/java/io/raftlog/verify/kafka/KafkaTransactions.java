@@ -35,8 +35,8 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
     private static final int REQUEST_TIMEOUT_MS = 2_000;
 
     /**
-     * The value of {@code max.block.ms} for the first protocol. It is below the request timeout, so a commit fails
-     * before the client would retry it.
+     * The value of {@code max.block.ms} for {@link Protocol#FIRST}. It is below the default request timeout, which that
+     * protocol's producers keep, so a commit fails before the client would retry it.
      */
     private static final int FIRST_PROTOCOL_MAX_BLOCK_MS = 10_000;
 
@@ -78,7 +78,7 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
     }
 
     /**
-     * Keeps the producer on the protocol before KIP-890, for which Kafka's client has no setting. The client switches
+     * Keeps the producer on the protocol before KIP-890. Kafka's client has no setting for this. It switches protocols
      * when it sees {@code transaction.version} in a newer features epoch, so this method sets the last seen epoch to
      * the maximum.
      */

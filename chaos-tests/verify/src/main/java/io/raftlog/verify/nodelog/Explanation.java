@@ -146,7 +146,10 @@ enum Explanation {
             "",
             Cause.NONE),
 
-    /** Offsets or a marker arrived after their transaction had ended, for example by its timeout, and were refused. */
+    /**
+     * The coordinator refused offsets or a marker because their transaction had already ended, for example by a
+     * timeout.
+     */
     OFFSETS_AFTER_THEIR_TRANSACTION(
             "org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime",
             "consumer groups: Failed to write records to .+ due to an unexpected error: .+",

@@ -21,7 +21,7 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> unre
      *     its record
      * @param highWatermark the end of the committed records, exclusive
      * @param requested whether this replica has an unfinished request from {@link Admin#compactNow}
-     * @param working whether the replica can work on that request now; if not, compaction continues automatically once
+     * @param working whether the requested compaction can make progress now; if not, it continues automatically once
      *     the Raft log is purged
      */
     public record Replica(

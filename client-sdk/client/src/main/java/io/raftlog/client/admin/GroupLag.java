@@ -32,8 +32,8 @@ public record GroupLag(
      * The lag of one partition.
      *
      * @param committed the offset of the next record to process; empty if the group has committed none
-     * @param firstOffset the log start offset; empty if unknown, as are {@code endOffset}, {@code records} and
-     *     {@code behind}
+     * @param firstOffset the log start offset; empty if unknown. {@code endOffset}, {@code records} and {@code behind}
+     *     are also empty if unknown
      * @param records the number of records from the committed offset to the end, or from the log start offset if none
      *     is committed
      * @param behind the time from the timestamp of the first unprocessed record to the timestamp of the last record

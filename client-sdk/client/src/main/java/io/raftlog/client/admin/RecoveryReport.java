@@ -9,7 +9,8 @@ import java.util.OptionalInt;
  *
  * <p>Immutable.
  *
- * @param planId identifies what is given up; a recovery is applied only with the id of the current plan
+ * @param planId a hash of the nodes and data that the plan gives up; a recovery is applied only with the id of the
+ *     current plan
  * @param lostNodes the nodes that are removed from the cluster
  * @param metadataNode the node whose metadata is kept; empty if the metadata has not lost its majority
  * @param partitions the partitions that have lost their majority. All others keep all their records
@@ -33,11 +34,11 @@ public record RecoveryReport(
     }
 
     /**
-     * A partition that continues without a quorum.
+     * A partition that has lost its majority, and that the recovery restarts on one node.
      *
-     * @param nodeId the node that continues it
-     * @param highWatermark no acknowledged record below this offset is lost. The kept records from there on are not
-     *     known to be committed, so other records may have been acknowledged at their offsets
+     * @param nodeId the node on which the partition restarts
+     * @param highWatermark the offset below which no acknowledged record is lost. Records that are kept at or above it
+     *     may be uncommitted: a lost leader may have acknowledged different records at the same offsets
      * @param endOffset the end of the records that are kept, exclusive. Acknowledged records from there on are lost
      * @param empty whether no usable replica is left, so that the partition starts again at offset 0
      */
@@ -46,7 +47,8 @@ public record RecoveryReport(
     /**
      * A replica that the cluster cannot use, although it may hold records that the cluster lacks.
      *
-     * @param partition as in {@code orders/0} if the replica is damaged; empty if the kept metadata does not know it
+     * @param partition the name of a damaged replica's partition, such as {@code orders/0}; empty if the partition is
+     *     missing from the metadata that the recovery keeps
      * @param directory where the node keeps the files, relative to its data directory
      */
     public record AbandonedReplica(int nodeId, String partition, String directory) {}

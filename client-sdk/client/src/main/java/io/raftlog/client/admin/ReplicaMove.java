@@ -33,7 +33,7 @@ public record ReplicaMove(
         REMOVING,
         /** The replica's files are being deleted before it is rebuilt. */
         WIPING,
-        /** The partition is being continued without its lost replicas, after {@code raftlog cluster recover}. */
+        /** The partition is being restarted without its lost replicas, after {@code raftlog cluster recover}. */
         RECOVERING,
         /** Only the order of the replicas changes, which needs no copying. */
         REORDERED

@@ -12,8 +12,8 @@ import java.util.TreeSet;
  * <p>Immutable.
  *
  * @param partitions the new number of partitions, larger than the old one
- * @param acceptKeyOrderBreak must be true to add partitions, because keys then map to other partitions and lose their
- *     order
+ * @param acceptKeyOrderBreak must be true to add partitions, because keys then map to other partitions, which breaks
+ *     the order of records with the same key
  */
 public record TopicChange(
         String name,

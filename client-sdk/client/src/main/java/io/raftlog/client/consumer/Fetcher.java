@@ -70,7 +70,8 @@ public final class Fetcher implements AutoCloseable {
 
     /**
      * Fetches this partition from {@code offset} on. Data that was fetched for it earlier is discarded. If the
-     * partition was not {@linkplain #stop stopped} and continues at the same offset, a truncation is still detected.
+     * partition was not {@linkplain #stop stopped} and continues at the same offset, it keeps its leader epoch, so that
+     * a log truncation is still detected.
      */
     public void read(TopicPartition partition, CachedTopic topic, long generation, long offset) {
         loop.execute(() -> {

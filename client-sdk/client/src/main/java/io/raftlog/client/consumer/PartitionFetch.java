@@ -21,7 +21,10 @@ final class PartitionFetch {
     final boolean gapsAllowed;
 
     long nextOffset;
-    /** The epoch of the leader whose response led to {@link #nextOffset}; 0 if unknown. It reveals a truncation. */
+    /**
+     * The leader epoch of the response that set {@link #nextOffset}; 0 if unknown. Each fetch carries this epoch, so
+     * that the leader can detect a log truncation (KIP-320).
+     */
     int leaderEpoch;
 
     long bufferedBytes;

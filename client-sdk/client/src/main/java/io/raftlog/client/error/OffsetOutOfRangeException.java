@@ -5,8 +5,9 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 
 /**
- * A consumer's position is below the partition's log start offset, or beyond its end offset. After a recovery from a
- * lost majority, it may also lie in records that are lost, and whose offsets new records have taken.
+ * Thrown when a consumer's position is below the partition's log start offset, or beyond its end offset. Also thrown if
+ * a recovery from a lost majority has truncated the log below the position, even if new records have reused the
+ * offsets.
  */
 public final class OffsetOutOfRangeException extends RefusedException {
     private static final long serialVersionUID = 1L;

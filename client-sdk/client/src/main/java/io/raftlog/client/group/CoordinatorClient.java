@@ -55,7 +55,7 @@ public interface CoordinatorClient {
      */
     CompletableFuture<Void> commit(MemberIdentity member, Map<PartitionId, Long> offsets, ProducerIdentity transaction);
 
-    /** Aborts a transaction, so that it does not block consumers until it times out. */
+    /** Aborts a transaction, which would otherwise block consumers until its timeout. */
     CompletableFuture<Void> abort(ProducerIdentity transaction);
 
     /**

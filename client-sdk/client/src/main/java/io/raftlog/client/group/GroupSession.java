@@ -34,8 +34,8 @@ public final class GroupSession implements Membership {
     private static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * The minimum time between heartbeats that are sent before the regular interval has elapsed. It prevents a busy
-     * loop when partitions are released one by one, or when every response changes the assignment.
+     * The minimum delay between a heartbeat response and an expedited heartbeat. The delay prevents a busy loop when
+     * partitions are released one by one, or when every response changes the assignment.
      */
     private static final Duration MIN_HEARTBEAT_GAP = Duration.ofMillis(20);
 

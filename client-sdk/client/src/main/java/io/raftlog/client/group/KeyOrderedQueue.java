@@ -229,8 +229,8 @@ public final class KeyOrderedQueue<R> {
     }
 
     /**
-     * Returns the longest time for which a partition with running records has not completed an attempt. A failed
-     * attempt counts as completed.
+     * Returns the longest time without progress among the partitions that have running records. A partition makes
+     * progress whenever an attempt ends, even if the attempt fails.
      */
     public long idleNanos(long nowNanos) {
         return partitions.values().stream()

@@ -15,7 +15,7 @@ public record MemberHeartbeat(int epoch, Extent extent, GroupSubscription subscr
     public enum Extent {
         /** All fields, because the subscription changed or the last response may have been lost. */
         ALL,
-        /** The owned partitions in addition to the fields of {@link #ALIVE}, because they changed. */
+        /** The fields of {@link #ALIVE} plus the owned partitions. Used when the owned partitions have changed. */
         HELD,
         /** Only the member's id, epoch and progress. */
         ALIVE

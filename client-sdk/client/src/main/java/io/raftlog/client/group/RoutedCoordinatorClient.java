@@ -32,7 +32,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public final class RoutedCoordinatorClient implements CoordinatorClient {
-    /** The timeout of a heartbeat. After it, a new heartbeat with the current state is sent. */
+    /** The timeout of a heartbeat. A heartbeat that times out is replaced by a new one with the current state. */
     private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
 
     private static final int UNKNOWN_EPOCH = -1;

@@ -1,5 +1,5 @@
 /**
- * Membership in a consumer group, and what may be committed.
+ * Maintains the membership in a consumer group, and tracks which offsets may be committed.
  *
  * <pre>
  *  consumer's thread                              the session's loop
@@ -7,8 +7,9 @@
  *    confirms       ── released ──────────────────►  └ GroupSessionState: partitions held, next heartbeat
  * </pre>
  *
- * <p>A revoked partition belongs to the member, also for the coordinator, until the consumer has released it: commits
- * before that are accepted, and no other member reads the partition. All other partitions continue.
+ * <p>The member owns a revoked partition until the consumer has released it. Until then, the coordinator accepts the
+ * member's commits for that partition, and no other member reads it. Partitions that are not revoked are read without
+ * interruption.
  */
 @NullMarked
 package io.raftlog.client.group;

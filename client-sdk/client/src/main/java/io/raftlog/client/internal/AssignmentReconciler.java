@@ -192,8 +192,8 @@ final class AssignmentReconciler<K, V> {
             for (StartOffsets.Start start : lookup.result.join()) {
                 OwnedPartition partition = start.partition();
                 boolean wanted = lookup.partitions.contains(partition.id());
-                // A topic that was deleted and created again has the same name; the old partitions must be released
-                // first.
+                // If a topic was deleted and recreated, an old partition with the same name may still be held. The new
+                // partition starts only after the old one is released.
                 if (wanted && !reads.partitions().contains(partition.name())) {
                     lookup.partitions.remove(partition.id());
                     reads.begin(partition.name(), partition.topic(), start.offset());

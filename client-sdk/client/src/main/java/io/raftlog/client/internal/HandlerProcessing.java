@@ -28,7 +28,7 @@ import java.util.function.Function;
  * <p>Thread-safe.
  */
 final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
-    /** Callbacks for records that the handler has finished with or given up on. */
+    /** Handles records whose last retry failed, and reports finished records that are not committed yet. */
     interface Results<K, V> {
         /** Called when the last retry of a record has failed. If this method throws, the subscription stops. */
         void failed(ConsumerRecord<K, V> record, int attempts, Throwable why) throws Exception;
@@ -103,7 +103,8 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     }
 
     /**
-     * Sets the action to run when a partition makes progress while it is being revoked or is paused for backpressure.
+     * Sets the action to run when an attempt ends in a partition that is being revoked, or when a partition's in-flight
+     * records drop to the threshold at which reading resumes.
      */
     void onProgress(Runnable action) {
         progressed = action;

@@ -96,7 +96,7 @@ final class PartitionReaders<K, V> {
     }
 
     void seek(TopicPartition partition, long offset) {
-        // The leader epoch of the previous position says nothing about the new one.
+        // Stop first, so that the fetcher discards its leader epoch, which is valid only for the previous position.
         fetcher.stop(partition);
         fetchFrom(partition, offset);
     }

@@ -32,8 +32,8 @@ interface RecordProcessing<K, V> {
     Map<TopicPartition, InFlight> inFlight();
 
     /**
-     * How long the slowest partition of a handler has made no progress; 0 for an application that polls. May be called
-     * from any thread.
+     * Returns the longest time that a handler has gone without progress in any partition; 0 for an application that
+     * polls. May be called from any thread.
      */
     long idleNanos(long nowNanos);
 

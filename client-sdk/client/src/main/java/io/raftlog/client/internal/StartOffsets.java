@@ -55,7 +55,8 @@ final class StartOffsets {
     /**
      * The start offset of a partition.
      *
-     * @param found whether the offset came from a lookup that could give another result later, and so must be committed
+     * @param found whether the offset was looked up by time or at the end. Such an offset must be committed, because a
+     *     later lookup could give another result
      */
     record Start(OwnedPartition partition, long offset, boolean found) {}
 

@@ -9,7 +9,8 @@ import java.util.concurrent.ArrayBlockingQueue;
 
 /**
  * A pool of byte arrays for batches, which avoids the cost of zeroing new arrays. It keeps a few arrays of each size
- * that a growing batch uses. Their total size is at most an eighth of the producer's buffer size.
+ * that a growing batch uses. The pool takes at most an eighth of the producer's buffer size, but has room for at least
+ * one array of each size.
  *
  * <p>Thread-safe.
  */
@@ -19,7 +20,8 @@ final class BatchArrays implements ByteArrays {
     private final Map<Integer, Queue<byte[]>> free = new HashMap<>();
 
     BatchArrays(int batchBytes, long bufferBytes) {
-        // The sizes double, so all smaller sizes together need less than twice the space of a full batch.
+        // The sizes double, so one array of each size takes less than 3 * batchBytes in total. Dividing by 24 therefore
+        // limits the pool to an eighth of the buffer.
         int perLength = (int) Math.max(1, Math.min(1_000, bufferBytes / BUFFER_PER_LENGTH / batchBytes));
         for (int length = RecordBatchBuilder.FIRST_CAPACITY; length < batchBytes; length *= 2) {
             free.put(length, new ArrayBlockingQueue<>(perLength));

@@ -14,15 +14,15 @@ package io.raftlog.client.producer;
  */
 record LingerPolicy(long lingerNanos, long neverNanos) {
     /**
-     * The linger time while batches are in flight. It bounds the added latency for distant clients, whose round trips
-     * are long although the leader is idle.
+     * The linger time while batches are in flight. Without this bound, a distant client would linger for a whole
+     * network round trip, even if the leader is idle.
      */
     static final long MAX_IN_FLIGHT_LINGER_NANOS = 5_000_000;
 
     /** Returns the age at which the open batch is sent even if it is not full. */
     long dueNanos(PartitionLane lane) {
         if (!lane.hasRoom()) {
-            // The batch could not be sent yet, so keep it open to accept more records.
+            // The lane cannot send another batch now, so keep this one open to accept more records.
             return neverNanos;
         }
         return lane.isEmpty() ? lingerNanos : Math.max(lingerNanos, MAX_IN_FLIGHT_LINGER_NANOS);

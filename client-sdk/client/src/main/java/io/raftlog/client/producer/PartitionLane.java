@@ -60,8 +60,8 @@ final class PartitionLane {
     private boolean draining;
 
     /**
-     * The first batch of an identity that failed with an unknown outcome. If it was not appended, the leader refuses
-     * later batches of that identity as out of order.
+     * The latest identity under which a batch failed with an unknown outcome, and the first such failure. If that batch
+     * was not appended, the leader refuses later batches of the identity as out of order.
      */
     private @Nullable Abandoned abandoned;
 

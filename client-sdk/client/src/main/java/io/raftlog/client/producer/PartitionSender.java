@@ -165,7 +165,10 @@ final class PartitionSender {
         return node.equals(target);
     }
 
-    /** Closes due batches, expires overdue ones, sends what the lane allows, and completes settled ones. */
+    /**
+     * Closes the open batch if its linger time has elapsed, and fails batches whose deadline has passed. Then sends the
+     * batches that the lane allows, and completes the settled batches.
+     */
     void pump() {
         long now = router.clock().nanoTime();
         collect(now);

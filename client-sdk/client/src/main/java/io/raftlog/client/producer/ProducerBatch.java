@@ -39,7 +39,7 @@ final class ProducerBatch {
     Status status = Status.WAITING;
     /** The number of attempts so far, which is also the number of the latest attempt. */
     int attempts;
-    /** The first attempt under the current identity. Responses to earlier attempts are ignored. */
+    /** The number of the first attempt under the current identity. Responses to earlier attempts are ignored. */
     int firstAttempt = 1;
 
     /** How many attempts under the current identity ended without a definite response. */

@@ -222,7 +222,8 @@ public final class RecordSender implements AutoCloseable {
             all.forEach(sender -> sender.flush(settled));
             settled.run();
         });
-        // Use anyOf, because a callback registered on `ended` for each flush would be retained until the sender closes.
+        // anyOf unregisters from `ended` when the flush is done. A plain callback on `ended` would leak one object per
+        // flush until the sender closes.
         CompletableFuture.anyOf(done, ended).join();
     }
 
@@ -338,8 +339,8 @@ public final class RecordSender implements AutoCloseable {
         public void findIdentity(PartitionSender sender, boolean fresh) {
             ProducerIdentity first = firstIdentity;
             if (fresh && transactional) {
-                // A new identity is needed only after a failed batch, and then the transaction is incomplete and must
-                // fail.
+                // A fresh identity is requested only after a batch has failed. The transaction is then incomplete, so
+                // its remaining batches must fail too.
                 loop.execute(() -> sender.failAll(Failure.of(
                         ErrorCode.INVALID_TRANSACTION_STATE,
                         "an earlier batch of the transaction was not appended to "

@@ -61,7 +61,8 @@ final class StickyPartitions {
 
     /**
      * Called when a batch has become full. Switches to the next partition unless there is a backlog. With a backlog,
-     * consecutive batches of one partition share a request; without one, staying would only delay other partitions.
+     * staying lets consecutive batches share a request. Without a backlog, staying would only delay the other
+     * partitions.
      */
     void filledBatch(CachedTopic topic, int partition, boolean backlogged, long nowNanos) {
         states.computeIfPresent(topic.id(), (id, known) -> {

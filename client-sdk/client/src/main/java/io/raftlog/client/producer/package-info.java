@@ -14,7 +14,7 @@
  *
  * <p>Each partition has a buffer, a sender and a lane. Three rules keep records in order and free of duplicates: a
  * batch keeps its identity and sequence until it is certain that it was not appended; unacknowledged batches are resent
- * in order; and batches of another identity wait until all before them have ended.
+ * in order; and a batch with a new identity waits until all earlier batches have succeeded or failed.
  */
 @NullMarked
 package io.raftlog.client.producer;

@@ -198,7 +198,7 @@ public final class ClusterMetadata {
         });
     }
 
-    /** Adds the result of a change to the cache, so that the caller sees it at once. */
+    /** Caches a topic from an admin change or an up-to-date read, so that later calls see that state at once. */
     public CachedTopic changed(TopicInfo topic) {
         CachedTopic changed = CachedTopic.of(topic);
         synchronized (this) {

@@ -100,7 +100,10 @@ public final class ClusterRouter implements AutoCloseable {
         }
     }
 
-    /** Adds to a failed bootstrap which protocol an address speaks, if it is not gRPC. Blocks. */
+    /**
+     * Adds a diagnosis to a bootstrap failure if a bootstrap address speaks a protocol other than gRPC. Blocks while it
+     * probes that address.
+     */
     private Failure explained(Failure bootstrap) {
         if (bootstrap.code() != ErrorCode.UNREACHABLE) {
             return bootstrap;
@@ -359,7 +362,8 @@ public final class ClusterRouter implements AutoCloseable {
     /**
      * Sends a request to the group coordinator, with retries until the timeout.
      *
-     * @param probe completes with the node once the request may be sent to it
+     * @param probe runs before each attempt, and may check that the node is reachable; the request is sent when its
+     *     future completes
      */
     private <Q, A extends Message, R> CompletableFuture<R> retryAtCoordinator(
             MethodDescriptor<Q, A> method,

@@ -46,8 +46,8 @@ final class NameLookupLog implements Filter {
     }
 
     /**
-     * Whether a log record is about one of this client's channels. Its first parameter names the channel, with the
-     * target address in parentheses.
+     * Whether a log record is about one of this client's channels. The record's first parameter names the channel, with
+     * the target address in parentheses.
      */
     private static boolean isOurs(Object @Nullable [] parameters) {
         return parameters != null

@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
 
 /**
  * Explains why a bootstrap address accepts connections but does not speak gRPC. It probes the port for HTTP and for
- * Kafka's protocol, and looks for a client port on the same host. That port is only named, and never used, because it
- * may belong to another cluster.
+ * Kafka's protocol, and looks for a client port on the same host. The client only suggests that port in the hint and
+ * does not switch to it, because it may belong to another cluster.
  */
 final class WrongPort {
     private static final byte[] HTTP_REQUEST = "GET /health/live HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -50,8 +50,8 @@ final class WrongPort {
                     given + " is a port for Kafka clients",
                     clientPort(given, clusterAt, sibling(given, DefaultPorts.KAFKA), DefaultPorts.CLIENT)));
         }
-        // The Raft port closes a connection of another protocol without a response, as does a proxy whose node is down.
-        // Only a client port at the matching offset tells the two apart.
+        // The Raft port closes the connection without a response if it receives another protocol. So does a proxy whose
+        // node is down. Report a Raft port only if a node responds at the corresponding client port.
         return clientPort(given, clusterAt, sibling(given, DefaultPorts.RAFT))
                 .map(found -> failure(
                         given + " closes the connection without a response, as the Raft port of a node does",
@@ -66,7 +66,10 @@ final class WrongPort {
                         "use the port of the node's setting listen, which is " + DefaultPorts.CLIENT + " by default"));
     }
 
-    /** Returns the client port that has the same offset from its default as the given port. */
+    /**
+     * Returns the client port of a node whose ports are all shifted by the same amount from their defaults, assuming
+     * that the default of the given port is {@code defaultPort}.
+     */
     private static int sibling(NodeAddress given, int defaultPort) {
         return DefaultPorts.CLIENT + given.port() - defaultPort;
     }

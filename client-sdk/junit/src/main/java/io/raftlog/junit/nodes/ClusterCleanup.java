@@ -13,8 +13,8 @@ import java.util.List;
  */
 final class ClusterCleanup implements AutoCloseable {
     /**
-     * The shell script. Its first argument is the cluster's directory, and the others are the command that destroys it.
-     * It ignores signals, because a Ctrl-C reaches the shell as well as the tests.
+     * The shell script. Its first argument is the cluster's directory, and the others are the command that destroys the
+     * cluster. The script ignores signals, because a Ctrl-C reaches the shell as well as the tests.
      */
     private static final String SCRIPT = """
             trap '' HUP INT TERM

@@ -55,7 +55,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private final FailureDetector detector;
     private final PauseAwareClock clock;
     private final ScheduledThreadPoolExecutor thread;
-    /** Discards the elections that a last pre-vote submits after {@link #close}. */
+    /** Starts elections. It discards any election that a late pre-vote response submits after {@link #close}. */
     private final ThreadPoolExecutor elections = new ThreadPoolExecutor(
             ELECTION_THREADS,
             ELECTION_THREADS,
@@ -163,7 +163,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         return last == null || suspects(node) ? 0 : last.newestLevel();
     }
 
-    /** The lowest limit of producers for each partition that an unsuspected node has announced. */
+    /** The limit on producers per partition: the lowest value that any unsuspected node has announced. */
     public int producerLimit() {
         return lastBeats.entrySet().stream()
                 .filter(last -> !suspects(last.getKey()))

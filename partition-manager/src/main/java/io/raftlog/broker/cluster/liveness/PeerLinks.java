@@ -23,7 +23,7 @@ public interface PeerLinks extends AutoCloseable {
      * @param leads the partitions that the node leads
      * @param kafkaAddresses the advertised address of each of the node's Kafka listeners, by name
      * @param newestLevel the highest cluster level that the node supports
-     * @param producerLimit the number of producers for each partition that the node has room for
+     * @param producerLimit how many producers the node can track per partition
      * @param fullPartitions the partitions whose replica on the node has no room for the marker of another transaction
      */
     record Beat(

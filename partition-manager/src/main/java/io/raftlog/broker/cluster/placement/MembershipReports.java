@@ -58,7 +58,10 @@ public final class MembershipReports {
                 });
     }
 
-    /** All reports of begun replicas have one key, because each repeats the replicas of the previous report. */
+    /**
+     * Returns the key by which a report is deduplicated. All {@code ReplicasBegun} reports share one key, because each
+     * of them repeats the replicas of the previous report.
+     */
     private static Object keyOf(Command command) {
         return command.getMembership().hasReplicasBegun()
                 ? command.getMembership().getChangeCase()

@@ -90,7 +90,7 @@ public final class MetadataVoters {
             }
             Set<Integer> more = new TreeSet<>(voters);
             more.add(joining);
-            // If this node cannot be added yet, try the next one, so that an unreachable node blocks no others.
+            // If the joining node cannot be added yet, try the next one, so that an unreachable node blocks no others.
             if (change(more, voters, image)) {
                 return;
             }

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
  * The replicas that a node still has to open and to delete, and the choice of the next step.
  *
  * <p>A deletion precedes each opening, so the number of replicas on the node does not grow while obsolete ones remain.
- * Openings rotate among three orders, and one opening of each is a <i>round</i>. The orders depend only on the
- * metadata, so all nodes open the same partitions at about the same time, as their elections require.
+ * Three sort orders take turns to choose the next replica to open. A <i>round</i> is one turn of each order. The orders
+ * depend only on the metadata, so all nodes open a partition at about the same time and it can elect a leader.
  *
  * <p>Immutable.
  *
@@ -34,8 +34,9 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
     }
 
     /**
-     * @param hostLoad the number of new partitions whose topics were created from the same host as this one
-     * @param connectionLoad the same for the connection
+     * @param hostLoad the number of new partitions whose topics were created from the same host as this partition's
+     *     topic
+     * @param connectionLoad like {@code hostLoad}, for the connection that created the topic
      */
     record Open(PartitionId partition, long createdAtMs, int hostLoad, int connectionLoad) implements Step {}
 
@@ -49,11 +50,11 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
     private static final Comparator<Open> OLDEST_FIRST =
             Comparator.comparingLong(Open::createdAtMs).thenComparing(BY_ID);
 
-    /** Lets a topic overtake earlier ones, even if their creator cannot be told from its own. */
+    /** Lets a new topic overtake earlier topics, even if all were created through the same host and connection. */
     private static final Comparator<Open> NEWEST_FIRST =
             Comparator.comparingLong(Open::createdAtMs).reversed().thenComparing(BY_ID);
 
-    /** Lets a topic overtake those of a client that keeps creating more. */
+    /** Lets a topic overtake the topics of another client that keeps creating new ones. */
     private static final Comparator<Open> LEAST_LOADED_CREATOR_FIRST = Comparator.comparingInt(Open::hostLoad)
             .thenComparingInt(Open::connectionLoad)
             .thenComparing(OLDEST_FIRST);

@@ -174,7 +174,8 @@ public final class ReplicaMover {
                 .filter(follower -> follower.lastContactMs() <= contactTimeout.toMillis())
                 .filter(follower -> voters.contains(follower.nodeId()))
                 .count();
-        // A move that was in progress may have replaced one of the nodes that a recovery keeps.
+        // A node that is about to be added counts as alive. Even SHRINKING may add a node, because a move that was in
+        // progress may have removed one of the target voters from the group.
         boolean incomingCounts = step.phase() == Reassignment.Phase.SHRINKING
                 ? status.followers().stream()
                                         .filter(it -> voters.contains(it.nodeId()))

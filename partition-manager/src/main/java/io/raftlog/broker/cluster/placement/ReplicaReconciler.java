@@ -113,7 +113,7 @@ public final class ReplicaReconciler {
             if (takeover.isPresent()) {
                 takeOver(takeover.get(), quarantined.contains(id), image.nameOf(id));
             } else if (phase == Reassignment.Phase.WIPING) {
-                // The step repeats until the metadata shows its report.
+                // Each pass repeats the deletion and the report until the metadata shows that the step is done.
                 if (delete(id, image.nameOf(id) + ", to be rebuilt", present.contains(id) ? Level.INFO : Level.DEBUG)) {
                     reports.accept(Commands.stepDone(incoming.orElseThrow()));
                 }
@@ -229,7 +229,7 @@ public final class ReplicaReconciler {
                 LOG.warn("group {} is not in the metadata; keeping it", id.asUuid());
             }
         }
-        // The order is the same on all nodes, so that a group does not keep running without its quorum.
+        // All nodes delete replicas in the same order, so that no group keeps running for long without its quorum.
         found.sort(Comparator.comparing(PartitionId::asUuid));
         obsolete.retainAll(Set.copyOf(found));
         obsolete.addAll(found);

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Asks the other nodes for their replicas of the metadata while that group has no leader, and reports a notice if so
- * many are gone that it will never have one. Each call also tells this node the other's {@link Generation}.
+ * While the metadata group has no leader, asks the other nodes whether they still have their replicas of it. Reports a
+ * notice if too few replicas remain to elect a leader. Each call also reveals the called node's {@link Generation}.
  *
  * <p>Thread-safe.
  */

@@ -38,10 +38,12 @@ public final class RecoveryCoordinator {
 
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryCoordinator.class);
 
-    /** Longer than {@link LostMajorityCheck#TIMEOUT}, for which a surveyed node may wait. */
+    /** Exceeds {@link LostMajorityCheck#TIMEOUT}, because a surveyed node may wait that long for its own calls. */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(6);
 
-    /** How often the command is proposed. It is refused if the metadata has changed since the survey. */
+    /**
+     * The limit on attempts to propose the recovery. A proposal is refused if the metadata changed after the survey.
+     */
     private static final int MAX_PROPOSALS = 20;
 
     private final int nodeId;
@@ -102,7 +104,8 @@ public final class RecoveryCoordinator {
                 .addAllSurvivors(addresses(survivors))
                 .addAllAbandoned(plan.abandoned())
                 .build();
-        // A survivor that saw the new generation before it had its order would be fenced.
+        // The winner begins the new generation, so it gets its order last. A survivor that saw the new generation
+        // before it had its order would be fenced.
         plan.survivors().stream().filter(id -> id != winner).forEach(id -> send(id, order, ErrorCode.NOT_READY));
         if (winner == 0) {
             recoverPartitions(plan, survivors);
@@ -180,7 +183,7 @@ public final class RecoveryCoordinator {
                                 + " cluster"));
     }
 
-    /** @param code says whether the recovery may have begun if the order fails */
+    /** @param code the error to throw if sending fails; it tells the client whether the recovery may have begun */
     private void send(int to, RecoveryOrder order, ErrorCode code) {
         try {
             self.issue(to, order, CALL_TIMEOUT);

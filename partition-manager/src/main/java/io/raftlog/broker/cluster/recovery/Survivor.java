@@ -72,7 +72,7 @@ public final class Survivor implements AutoCloseable {
     private static final PeerPort.Method<RecoveryOrder, Empty> ORDER =
             new PeerPort.Method<>("recovery-order", RecoveryOrder.parser(), Empty.parser());
 
-    /** Succeeds only if the called node is issuing this order. Any node may call it, because it has no effect. */
+    /** Succeeds only if the called node is issuing the given order. The call has no effect, so any node may make it. */
     private static final PeerPort.Method<RecoveryOrder, Empty> CONFIRM =
             PeerPort.Method.forAnyNode("recovery-confirm", RecoveryOrder.parser(), Empty.parser());
 
@@ -106,7 +106,10 @@ public final class Survivor implements AutoCloseable {
 
     private record Replayed(EntryPosition last, ByteString image) {}
 
-    /** The latest replay, so that a flood of calls does not repeat it. The reference is soft, because it has no budget. */
+    /**
+     * Caches the latest replay of the metadata log, so that a flood of calls does not repeat it. The reference is soft,
+     * because no memory budget covers the cached bytes.
+     */
     private volatile SoftReference<@Nullable Replayed> latestReplay = new SoftReference<>(null);
 
     private volatile List<StatusNotice> notices = List.of();
@@ -209,7 +212,7 @@ public final class Survivor implements AutoCloseable {
         return ReplicaSurvey.newBuilder().setClosed(mayBeIntact).setQuarantined(!mayBeIntact);
     }
 
-    /** Returns the unreachable nodes that respond to this node. */
+    /** Calls the nodes that the coordinator could not reach, and returns those that respond. */
     private Set<Integer> reached(SurveyRequest request, MetadataImage replayed) {
         List<Integer> unreachable =
                 request.getUnreachableList().stream().map(NodeAt::getNodeId).toList();
@@ -218,7 +221,8 @@ public final class Survivor implements AutoCloseable {
 
     /**
      * Calls nodes that a caller has named, and returns those that respond. Only known nodes are called, and only at
-     * their known addresses, because the port keeps the address and the response can fence this node.
+     * their known addresses, because the peer port remembers each address that it calls, and a response can fence this
+     * node.
      */
     private <Q extends Message, R extends Message> Set<Integer> responding(
             List<Integer> nodeIds, MetadataImage replayed, PeerPort.Method<Q, R> method, Q request) {
@@ -267,7 +271,10 @@ public final class Survivor implements AutoCloseable {
                 .addAllPreviousVoters(state.previousVoters());
     }
 
-    /** Records an order. The metadata's winner gets its order last, and {@link #run} then begins the recovery. */
+    /**
+     * Records an order. The node whose metadata is kept gets its order last, and its {@link #run} then begins the
+     * recovery.
+     */
     private Empty accept(RecoveryOrder order) throws IOException {
         long term = RecoveryPlan.termOf(order.getGeneration());
         if (term < RecoveryPlan.TERM_GAP || term > MAX_TERM) {

@@ -51,19 +51,25 @@ final class GroupCapacity {
     /** The interval at which classic members are counted, and idle groups evicted, while memory is scarce. */
     private static final long RECOUNT_INTERVAL_MS = 1_000;
 
-    /** A classic member may always rejoin or sync with this much, which at most doubles its cost. */
+    /** A classic member's rejoin or sync up to this size is always admitted. It at most doubles the member's heap. */
     private static final long SMALL_REQUEST_BYTES = 2L * LibraryGroups.MEMBER_BYTES;
 
-    /** A larger protocol can never be stored, and the Kafka library parses it without a limit. */
+    /**
+     * The limit on the metadata of one protocol in a join. Larger metadata could never be stored, and the Kafka library
+     * has no limit of its own when parsing it.
+     */
     private static final int MAX_PROTOCOL_BYTES = 1 << 20;
 
     /** An atomic write is one Raft entry. */
     static final int MAX_WRITE_BYTES = RaftGroupHandle.MAX_COMMAND_BYTES;
 
-    /** Bounds {@link LibraryGroups#taskInputs}, and so the tasks: an assignment of more could not be stored. */
+    /**
+     * The limit on {@link LibraryGroups#taskInputs}. It also bounds the number of tasks, because an assignment with
+     * more tasks could not be stored.
+     */
     private static final int MAX_TASK_INPUTS = 100_000;
 
-    /** The backoff after a search without a result is a millisecond for this many groups. */
+    /** After a search finds no evictable group, the next search is delayed by 1 ms per this many groups. */
     private static final int GROUPS_PER_BACKOFF_MS = 50;
 
     private final GroupCoordinatorShard library;
@@ -126,7 +132,7 @@ final class GroupCapacity {
         uncountedBytes += LibraryGroups.bytesOfGroup(groupId);
     }
 
-    /** A search visits every group, so after a search without a result, refused requests do not repeat it at once. */
+    /** Searches for evictable groups. A search visits every group, so it backs off after finding none. */
     private List<String> evictableForRequest() {
         if (time.hiResClockMs() < nextSearchMs) {
             return List.of();
@@ -164,7 +170,7 @@ final class GroupCapacity {
         uncountedBytes += bytes;
     }
 
-    /** Throws {@link RequestException} unless existing groups may grow by this much. A small request always may. */
+    /** Throws {@link RequestException} unless existing groups may grow by this much. Small requests always pass. */
     void requireRoomToGrow(long bytes) {
         if (bytes > SMALL_REQUEST_BYTES) {
             requireBytes(bytes, limits.hardLimitBytes());
@@ -194,8 +200,9 @@ final class GroupCapacity {
     }
 
     /**
-     * Refuses records that exceed the limit of a write. The runtime would first serialize them all, and they repeat
-     * the ids of groups and subtopologies, so a small request could take gigabytes.
+     * Refuses records that exceed the size limit of one write. The runtime would refuse them only after serializing
+     * them all. That could take gigabytes even for a small request, because the records repeat the ids of groups and
+     * subtopologies.
      */
     private static void requireWritable(List<CoordinatorRecord> records) {
         long bytes = 0;
@@ -230,7 +237,10 @@ final class GroupCapacity {
         }
     }
 
-    /** Replaces the upper bound with a count, if the bound is old or has grown. Counting visits every group. */
+    /**
+     * Recounts the heap of classic groups if the last count is old or {@link #uncountedBytes} has grown large. Counting
+     * visits every group.
+     */
     private void countClassicMembers() {
         if (time.hiResClockMs() >= nextCountMs || uncountedBytes > limits.bytes() / HEADROOM_DIVISOR) {
             nextCountMs = time.hiResClockMs() + RECOUNT_INTERVAL_MS;

@@ -281,7 +281,7 @@ final class GroupDescriber {
         }
     }
 
-    /** Describes a group that has committed offsets but never had members, which the Kafka library does not do. */
+    /** Describes a group that has committed offsets but never had members. The Kafka library does not describe it. */
     private Optional<GroupInfo.Builder> offsetsOnlyGroup(String groupId, long committed) {
         return offsets.all(groupId, Optional.empty(), committed).isEmpty()
                 ? Optional.empty()

@@ -97,9 +97,9 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     }
 
     /**
-     * The library builds a group before it returns the records of a join, and the latest snapshot keeps that group until
-     * a later write commits. So this schedules a write that changes nothing. Reverting to the snapshot would also undo
-     * the operations whose batch is still open.
+     * Frees the group that a refused join has left in memory. The library builds the group before it returns the join's
+     * records, and the latest snapshot retains the group until a later write commits. This method therefore schedules a
+     * no-op write. Reverting to the snapshot instead would also undo the operations whose batch is still open.
      */
     private void releaseSnapshot() {
         timer.scheduleIfAbsent(

@@ -31,7 +31,10 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
     /** A timeout with a key up to this length is part of the estimate for its member. */
     private static final int ORDINARY_KEY_CHARS = 256;
 
-    /** A timeout holds its key and the ids in it, this class another copy, and a character takes up to two bytes. */
+    /**
+     * A key is in memory three times: as the timeout's key, as the ids that it contains, and in this class. Each
+     * character takes up to two bytes.
+     */
     private static final long BYTES_PER_KEY_CHAR = 6;
 
     private final CoordinatorTimer<CoordinatorRecord> timer;
@@ -93,7 +96,9 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
         return timer.isScheduled(key);
     }
 
-    /** Counts a timeout until it fires, adds the notes to its result, and admits it. */
+    /**
+     * Counts a timeout's heap until it fires. The returned operation adds notes to the result and admits the result.
+     */
     private TimeoutOperation<CoordinatorRecord> track(
             String key, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
         if (key.length() > ORDINARY_KEY_CHARS && longKeys.add(key)) {
@@ -108,7 +113,8 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
                 if (retry) {
                     throw refused;
                 }
-                // The runtime would drop the result too, but log an error. The next heartbeat gets the refusal.
+                // Drop the result here, because the runtime would drop it and also log an error. The next heartbeat
+                // gets the refusal.
                 return new CoordinatorResult<>(List.of());
             }
         };

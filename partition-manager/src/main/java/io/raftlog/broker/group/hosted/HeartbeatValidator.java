@@ -37,7 +37,7 @@ final class HeartbeatValidator {
     /** The Kafka library derives partition counts in cubic time. */
     private static final int MAX_SUBTOPOLOGIES = 1_000;
 
-    /** A chain of the most subtopologies takes a fifth of this. */
+    /** The limit on {@link #steps}. A chain of {@link #MAX_SUBTOPOLOGIES} subtopologies needs a fifth of it. */
     private static final long MAX_TOPOLOGY_STEPS = 5_000_000;
 
     /** The assignor compares these ids for each task. Kafka Streams uses small numbers. */

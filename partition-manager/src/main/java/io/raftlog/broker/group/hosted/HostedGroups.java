@@ -142,7 +142,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         return usage().offsetBytes();
     }
 
-    /** Starts a count, and returns the previous one without waiting. */
+    /** Starts measuring the usage in the background, and returns the result of the previous measurement. */
     private Usage usage() {
         scan(epoch -> epoch.read(
                         "usage", (operations, end) -> operations.capacity().usage()))
@@ -307,7 +307,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         } catch (RuntimeException e) {
             result = CompletableFuture.failedFuture(e);
         }
-        // A cancelled stage would skip its action, so callers get a copy.
+        // Return a copy. If a caller cancelled the stage itself, inFlight would never be decremented.
         return result.whenComplete((response, failure) -> inFlight.decrementAndGet())
                 .copy();
     }

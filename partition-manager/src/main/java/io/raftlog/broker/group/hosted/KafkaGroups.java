@@ -108,8 +108,8 @@ public final class KafkaGroups {
     private static final int MEMBER_ID_SUFFIX_BYTES = 37;
 
     /**
-     * While no static member of a group rejoins, the library repeats its rebalance timer until their sessions expire.
-     * Without a minimum, one group would keep the coordinator's thread busy.
+     * If none of a group's static members rejoins, the library restarts the rebalance timer until their sessions
+     * expire. Without a minimum timeout, that loop would keep the coordinator's thread busy.
      */
     private static final int MIN_STATIC_REBALANCE_TIMEOUT_MS = 1_000;
 
@@ -649,7 +649,7 @@ public final class KafkaGroups {
         }
         ApiError error = CoordinatorOperationExceptionHelper.handleOperationException(
                 "a request of a Kafka client", "", cause, ApiError::new, LOG);
-        // The library drops the reason of this refusal.
+        // The library drops the message of a RecordTooLargeException, so restore it.
         return cause instanceof RecordTooLargeException ? new ApiError(error.error(), cause.getMessage()) : error;
     }
 }

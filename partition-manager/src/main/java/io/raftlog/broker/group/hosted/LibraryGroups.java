@@ -110,7 +110,10 @@ final class LibraryGroups {
         return bytes;
     }
 
-    /** The member id repeats the client id or the instance id, and the key of the member's timer repeats both ids. */
+    /**
+     * Estimates the heap of a classic member. The ids count several times: the member id contains the client id or the
+     * instance id, and the key of the member's timer contains the group id and the member id.
+     */
     private static long bytesOfMember(String groupId, String clientId, Optional<String> instanceId) {
         return MEMBER_BYTES
                 + 2L * groupId.length()
@@ -133,8 +136,9 @@ final class LibraryGroups {
     }
 
     /**
-     * The pairs of a task and one of its source topics after a heartbeat, given the topics that exist now. Describing
-     * the group visits each pair, and so does the library when it lists the partitions of the members' endpoints.
+     * Counts the (task, source topic) pairs that the group would have after this heartbeat, given the topics that exist
+     * now. Describing the group visits each pair, and so does the library when it lists the partitions of the members'
+     * endpoints.
      */
     long taskInputs(StreamsGroupHeartbeatRequestData request, MetadataImage image) {
         Optional<StreamsTopology> stored =

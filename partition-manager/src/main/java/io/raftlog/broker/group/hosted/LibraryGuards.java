@@ -60,8 +60,9 @@ final class LibraryGuards {
 
     void validateJoin(JoinGroupRequestData request) {
         Group group = groups.find(request.groupId());
-        // The library would remove this group from memory, refuse the member, and drop the group's tombstones. The log
-        // could then get a group of another type with the same id, and no coordinator could load it.
+        // If a member rejoined an empty consumer or streams group, the library would remove the group from memory,
+        // refuse the member, and never write the group's tombstones. A group of another type could then be written with
+        // the same id, and no coordinator could load the log.
         boolean rejoinsEmptyGroup = !request.memberId().isEmpty()
                 && (group instanceof ConsumerGroup || group instanceof StreamsGroup)
                 && group.isEmpty();
@@ -102,8 +103,9 @@ final class LibraryGuards {
     }
 
     /**
-     * The library compiles all patterns of a group at once, and matches them in one task of the thread that all groups
-     * share. Unlimited, they would exhaust the heap or keep other groups waiting for hours.
+     * Limits the total cost of a group's patterns. The library compiles them all at once, and matches them in one task
+     * on a thread that all groups share. Without a limit, the patterns could exhaust the heap or block other groups for
+     * hours.
      */
     private void requireRoomForPattern(ConsumerGroupHeartbeatRequestData request) {
         String pattern = Objects.requireNonNullElse(request.subscribedTopicRegex(), "");
@@ -166,9 +168,9 @@ final class LibraryGuards {
     }
 
     /**
-     * The library cannot list the partitions of the members' endpoints while a topic of the topology is missing. It
-     * skips the list for a member that has the group's endpoint epoch, so the heartbeat is repeated with that epoch. The
-     * failed attempt has written no record.
+     * Runs a streams heartbeat. The library throws if it lists the partitions of the members' endpoints while a topic
+     * of the topology is missing. It skips that list if the member already has the group's endpoint epoch, so this
+     * method retries the heartbeat with that epoch. The retry is safe, because the failed attempt wrote no record.
      */
     CoordinatorResult<StreamsGroupHeartbeatResult, CoordinatorRecord> streamsHeartbeat(
             AuthorizableRequestContext context, StreamsGroupHeartbeatRequestData request) {

@@ -35,7 +35,7 @@ final class RecordCosts {
     /** The bytes of a record are in the group log, in the library's state and in this index. */
     private static final int COPIES = 3;
 
-    /** The expansion of records that consist of small numbers, which become entries of several sets. */
+    /** Heap bytes per serialized byte for records of small numbers. Each number becomes an entry in several sets. */
     private static final int NUMBER_EXPANSION = 24;
 
     private record Pending(long producerId, ApiMessage key) {}
@@ -56,7 +56,7 @@ final class RecordCosts {
         set(keyOf(record), storedCost(record));
     }
 
-    /** Counts an offset of an open transaction, which no other limit bounds. */
+    /** Counts an offset of an open transaction in full, because no other limit applies to pending offsets. */
     void addPending(long producerId, CoordinatorRecord offset) {
         set(new Pending(producerId, offset.key()), MEMBER_BYTES + cost(offset));
     }

@@ -26,8 +26,8 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
  */
 record TopicNotes(GroupIndex index, Supplier<MetadataImage> image) {
     /**
-     * Adds a record with the partition count of each topic that the group is assigned, or commits to, for the first
-     * time.
+     * Adds a note with a topic's partition count when the group first gets an assignment or commits an offset for that
+     * topic.
      */
     <T> CoordinatorResult<T, CoordinatorRecord> note(String groupId, CoordinatorResult<T, CoordinatorRecord> result) {
         Set<Uuid> topics = new HashSet<>();

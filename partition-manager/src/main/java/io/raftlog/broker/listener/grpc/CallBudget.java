@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class CallBudget extends ServerStreamTracer {
     /** What a call needs from its connection. */
     interface Connection {
-        /** @param paused whether the call's handler keeps the caller from making progress */
+        /** @param paused whether the call's handler applies back-pressure, so that the caller cannot make progress */
         Lease newRequest(BooleanSupplier paused);
 
         /** Counts the received bytes of a message, and pauses the connection if they do not fit. */
@@ -63,7 +63,10 @@ final class CallBudget extends ServerStreamTracer {
     /** The leases of the messages that no handler has taken over, oldest first. */
     private final Queue<Lease> requests = new ConcurrentLinkedQueue<>();
 
-    /** The messages that wait for a quorum. The handler may request no more meanwhile, which is not the caller's fault. */
+    /**
+     * The number of messages that the handler has retained, for example while they wait for a quorum. The handler may
+     * apply back-pressure meanwhile, so the caller does not count as stalled.
+     */
     private final AtomicInteger retained = new AtomicInteger();
 
     /** The bytes of responses that had not been sent at the last {@link #flushed}, or that were written since. */
@@ -72,7 +75,7 @@ final class CallBudget extends ServerStreamTracer {
     /** The number of responses since the last {@link #flushed}. */
     private final AtomicLong responseCount = new AtomicLong();
 
-    /** The {@code growth} of the last {@link #flushed}, plus the increments since. */
+    /** The {@code growth} passed to the last {@link #flushed}, plus the WINDOW_UPDATE increments since then. */
     private long windowGrowth;
 
     private volatile Context.@Nullable CancellableContext context;
@@ -195,7 +198,7 @@ final class CallBudget extends ServerStreamTracer {
         return responseBytes.get() > 0;
     }
 
-    /** Counts responses that wait for the caller, which has taken {@code sentBytes} since the last flush. */
+    /** Charges the responses that flow control holds back. {@code sentBytes} were sent since the last flush. */
     void blocked(long sentBytes) {
         response.progress(sentBytes);
         response.resize(Math.max(response.bytes(), responseBytes.get() + FRAME_OVERHEAD_BYTES * responseCount.get()));
@@ -207,8 +210,8 @@ final class CallBudget extends ServerStreamTracer {
     }
 
     /**
-     * Called when nothing waits for the caller. A response may still be on its way to the event loop, so only the bytes
-     * that have consumed the flow-control window count as sent.
+     * Called after a flush if flow control holds back no data of this call. A response may still be on its way to the
+     * event loop, so only the bytes that have consumed the flow-control window count as sent.
      *
      * @param growth the stream's flow-control window minus its initial size
      */

@@ -48,13 +48,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class CallLimits {
-    /** The size of a socket read while memory is scarce. The rest of a read is decoded even after a pause. */
+    /**
+     * The size of a socket read while memory is scarce. It is small, because a pause takes effect only after all bytes
+     * of the current read are decoded.
+     */
     private static final int SCARCE_READ_BYTES = 8 << 10;
 
     /** A connection that starts this many calls ends its turn on the event loop, so that a flood delays others little. */
     private static final int CALLS_PER_TURN = 16;
 
-    /** The size of the next socket read after such a turn. */
+    /** The size of the socket reads after a turn that reached {@link #CALLS_PER_TURN}. */
     private static final int FLOOD_READ_BYTES = 2 << 10;
 
     /** Passes a call to gRPC, which asks for its tracer while it handles the call's headers. */
@@ -94,7 +97,7 @@ final class CallLimits {
         private final Slot slot;
         private final Map<Integer, CallBudget> calls = new HashMap<>();
 
-        /** The frames that the socket has not taken, such as the answers to a flood of pings. */
+        /** The lease for outbound frames that do not fit into the socket buffer, such as the acks of a ping flood. */
         private final Lease backlog;
 
         private @Nullable Http2Connection http2;
@@ -185,8 +188,9 @@ final class CallLimits {
         }
 
         /**
-         * A pause stops all calls of the connection. It ends by itself if batches that wait for a quorum have the
-         * memory. Otherwise paused connections may be waiting for each other, and only an eviction helps.
+         * Whether the connection is paused while batches that wait for a quorum hold much of the memory. Such a pause
+         * ends by itself, so the connection's calls do not count as stalled. Any other pause may be a deadlock between
+         * paused connections, which only an eviction resolves.
          */
         private boolean isPausedByQuorum() {
             return paused && budgets.requests().isBackedUp();
@@ -293,8 +297,9 @@ final class CallLimits {
             }
 
             /**
-             * gRPC keeps each frame until its message is complete. It gets a copy, because a slice of one byte would
-             * retain the socket's whole buffer. It gets no empty frames, which flow control does not limit.
+             * Passes gRPC a copy of the frame. gRPC keeps each frame until its message is complete, and even a slice of
+             * one byte would retain the socket's whole buffer. Empty frames are dropped unless they end the stream,
+             * because flow control does not limit them.
              */
             @Override
             public int onDataRead(

@@ -179,7 +179,10 @@ final class GrpcEndpoints {
                 errorField(method));
     }
 
-    /** Binds a unary method that only waits. Its call may be evicted, so its handler must hold little. */
+    /**
+     * Binds a long poll. Its request is not retained: the call may be evicted, which releases the request's lease, so
+     * the handler must keep little in memory.
+     */
     <Q, R extends Message> void longPoll(
             MethodDescriptor<Q, R> method,
             Function<Q, List<Permission>> permissions,
@@ -202,7 +205,8 @@ final class GrpcEndpoints {
 
     private <R> CompletableFuture<R> inTurn(Object key, Supplier<CompletableFuture<R>> handler) {
         Context call = Context.current();
-        // The queue reaches the request only through this reference, which the end of the call clears.
+        // The queue holds the request only through this reference. It is cleared when the call ends, so that the
+        // request can be garbage-collected.
         var waiting = new AtomicReference<@Nullable Supplier<CompletableFuture<R>>>(handler);
         CompletableFuture<R> response = turns.submit(key, () -> {
             Context previous = call.attach();
@@ -248,7 +252,10 @@ final class GrpcEndpoints {
                         out)));
     }
 
-    /** Refuses a response before it is serialized. Its parts may be shared, so it can be far larger than its heap. */
+    /**
+     * Refuses an oversized response before it is serialized. A response may contain the same object many times, so its
+     * serialized size can far exceed its heap.
+     */
     static <R extends Message> R requireAtMost(long maxBytes, R response) {
         long bytes = size(response);
         if (bytes > maxBytes) {
@@ -260,7 +267,7 @@ final class GrpcEndpoints {
         return response;
     }
 
-    /** Protobuf's own count overflows at 2 GiB. The sum of the nested messages then takes its place. */
+    /** The serialized size. Protobuf's count overflows at 2 GiB; the sum of the nested messages is then used. */
     private static long size(Message message) {
         long nested = 0;
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {

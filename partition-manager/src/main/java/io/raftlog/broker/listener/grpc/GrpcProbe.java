@@ -17,7 +17,7 @@ public final class GrpcProbe {
     private GrpcProbe() {}
 
     /**
-     * Says who responds at the address; empty if it is the expected node. Blocks up to the timeout.
+     * Describes the server at the address; empty if it is the expected node. Blocks up to the timeout.
      *
      * @throws IOException if there is no valid response
      */

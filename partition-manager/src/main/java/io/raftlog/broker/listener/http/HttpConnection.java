@@ -152,7 +152,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
         var written = context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
         if (!written.isDone()) {
-            // An eviction closes at once, because all callers of a page get their copy in one task of the event loop.
+            // An eviction must close the connection synchronously. All callers of a page get their copy in one task of
+            // the event loop, so a deferred close would free memory only after all copies exist.
             Lease unread = responses.lease(slot.address(), context::close);
             unread.resize(body.length);
             written.addListener(done -> unread.release());

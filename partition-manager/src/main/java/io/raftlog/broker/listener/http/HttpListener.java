@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves short documents to {@code GET} requests. Callers are not authenticated, and cannot change anything.
  *
- * <p>It has its own threads, so that a busy or stuck node can still report its state. One serves all connections. Each
- * page is rendered by at most one more, and concurrent callers share the result. So neither slow callers nor a flood of
- * requests for another page can delay a health check.
+ * <p>The listener has its own threads, so that a busy or stuck node can still report its state. One thread serves all
+ * connections. Each page is rendered by at most one other thread, and concurrent callers share the result. So neither
+ * slow callers nor a flood of requests for another page can delay a health check.
  *
  * <p>Thread-safe.
  */
@@ -56,7 +56,7 @@ public final class HttpListener implements AutoCloseable {
             this.source = source;
         }
 
-        /** A caller that cancels its future leaves nothing behind, however long the page takes. */
+        /** Starts rendering, or joins the rendering in progress. A cancelled future is dropped at once. */
         CompletableFuture<HttpPage> render() {
             var caller = new CompletableFuture<HttpPage>();
             var key = new Object();

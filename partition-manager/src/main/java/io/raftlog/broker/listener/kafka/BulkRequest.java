@@ -10,18 +10,19 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.RequestContext;
 
 /**
- * A request that a network thread does not parse: it has long lists, its answer lists the whole node, or there is no
- * memory for its entries yet. It waits for that memory, and is then parsed and started on a bulk thread.
+ * A request that is not parsed on a network thread, because it has long lists, its response grows with the node's
+ * state, or there is no memory for its entries yet. The request waits until that memory is reserved, and is then parsed
+ * and started on a bulk thread.
  *
  * <p>Thread-safe.
  */
 final class BulkRequest {
     private static final int INLINE_ENTRIES = 8_192;
 
-    /** Each entry of an administrative request is a proposal or a description. */
+    /** Administrative requests have a lower limit, because each entry needs a Raft proposal or a description. */
     private static final int INLINE_ADMIN_ENTRIES = 64;
 
-    /** A request and its entries take at most this much, like the largest request that is allowed by default. */
+    /** The memory limit of a request and its entries together. It equals the default limit on a request's size. */
     private static final long MAX_BYTES = 32 << 20;
 
     /** An entry that is answered with all settings of a topic or group counts as this many. */
@@ -70,8 +71,8 @@ final class BulkRequest {
 
     private CompletableFuture<Reply> start(
             KafkaApis apis, AppendOrder order, Consumer<String> onUnreadable, long baseBytes, int entries) {
-        // The entries of a very large request may add an eighth, which suffices for the partitions of a produce
-        // request.
+        // Even a request near or above MAX_BYTES may use another eighth of its size for entries. That suffices for the
+        // partitions of a produce request.
         int maxEntries = ListEntries.within(Math.max(MAX_BYTES - baseBytes, baseBytes / 8));
         long bytes = baseBytes + ListEntries.bytes(Math.min(entries, maxEntries) - ListEntries.FREE);
         var reserved = new CompletableFuture<Void>();

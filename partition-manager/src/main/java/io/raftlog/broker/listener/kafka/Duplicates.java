@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 final class Duplicates {
     static final int MAX_REPETITIONS = 3;
 
-    /** The limit for partitions, whose entries are small. Each repetition would still start work of its own. */
+    /** The limit on repeated partitions. Their entries are small, but each repetition starts its own work. */
     static final int MAX_REPEATED_PARTITIONS = 32;
 
     private Duplicates() {}
@@ -32,9 +32,9 @@ final class Duplicates {
     }
 
     /**
-     * Returns the entries of a query without most repetitions. Kafka answers every repetition, so that a small request
-     * can have an answer of any size. The first few are kept, so that ordinary requests get the same answer as from
-     * Kafka.
+     * Returns the entries of a query with at most {@link #MAX_REPETITIONS} repetitions. Kafka answers every repetition,
+     * which lets a small request cause a response of any size. The first few repetitions are kept, so that ordinary
+     * requests get the same response as from Kafka.
      */
     static <T> List<T> limit(List<T> entries, Function<T, String> key) {
         Predicate<String> isKept = limiter(MAX_REPETITIONS);

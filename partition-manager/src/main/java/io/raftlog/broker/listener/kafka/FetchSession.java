@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class FetchSession implements FetchSessions.Lookup {
     /**
-     * Identifies a partition as the client does: by topic id or, in older versions, by topic name. Without an order,
-     * keys with equal hash codes would take quadratic time, under the lock that all fetches need.
+     * Identifies a partition as the client does: by topic id or, in older versions, by topic name. Keys are comparable,
+     * because hash collisions would otherwise take quadratic time under the lock that all fetches need.
      */
     private record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
         private static final Comparator<Key> ORDER =
@@ -111,7 +111,7 @@ final class FetchSession implements FetchSessions.Lookup {
         }
     }
 
-    /** A name that no topic can have may take as much memory as a hundred partitions. */
+    /** A topic name above the length limit adds weight: it can take as much memory as a hundred partitions. */
     private static int weight(Key key) {
         return 1 + key.topic().length() / (Names.MAX_LENGTH + 1);
     }

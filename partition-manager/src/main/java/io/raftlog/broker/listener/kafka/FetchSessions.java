@@ -19,7 +19,7 @@ final class FetchSessions {
     /** Kafka's {@code min.incremental.fetch.session.eviction.ms}. */
     static final Duration EVICTION_TIME = Duration.ofMinutes(2);
 
-    /** A larger session is not cached, because each small request of it would take long on a network thread. */
+    /** A heavier session is not cached: even a small incremental fetch on it would occupy a network thread for long. */
     static final int MAX_WEIGHT = 8_192;
 
     /** The result of a session lookup: a session, or an error that makes the client create a new session. */

@@ -67,7 +67,7 @@ final class GroupRequests {
      */
     private static final int CREATE_TOPICS_TIMEOUT_MS = 3_000;
 
-    /** The results of a topic creation that are no failure: the topic exists, or its creation is slow. */
+    /** The results of a topic creation that count as success: the topic exists, or its creation is slow. */
     private static final Set<Errors> CREATED =
             Set.of(Errors.NONE, Errors.TOPIC_ALREADY_EXISTS, Errors.REQUEST_TIMED_OUT);
 

@@ -53,7 +53,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** The heap of a buffer or a file region that waits for the socket, in addition to its bytes. */
     private static final int PART_OVERHEAD_BYTES = 256;
 
-    /** The requests that a connection starts in a row before the other connections of its event loop get their turn. */
+    /**
+     * The number of consecutive rounds after which a connection yields its event loop to other connections. A round
+     * starts one request, or several pipelined produce requests.
+     */
     private static final int MAX_ROUNDS = 16;
 
     /** A small request can have a large response, so this much of a response counts as one more round. */
@@ -212,7 +215,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** Parses a request and counts its entries, or defers both to a {@link BulkRequest}. */
     private Received parseBody(RequestContext context, Frame frame) {
         int maxInline = BulkRequest.inlineEntries(context.header.apiKey());
-        // An entry has at least one byte, and so has the length of a list.
+        // The request's size is an upper bound for its entries: each entry and each list length takes at least one
+        // byte.
         int entries = frame.bytes().remaining();
         try {
             RequestParser.Parsed parsed = RequestParser.parse(context, frame.bytes(), maxInline);
@@ -279,7 +283,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event == RequestFrames.EVICTED) {
-            // The eviction may come from a call of this connection's own, which must complete first.
+            // Close in a later task: this connection may have triggered the eviction itself, in a call that is still on
+            // the stack.
             context.executor()
                     .execute(() -> closeFor(
                             context,
@@ -439,7 +444,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         long responseBytes = bytes;
         unflushedBytes += responseBytes;
         unflushedResponses++;
-        // The responses to producers and consumers grow only with the partitions that they have named.
+        // Produce and Fetch responses add no rounds, because they grow only with the partitions that the client named.
         if (requestContext.header.apiKey() != ApiKeys.PRODUCE && requestContext.header.apiKey() != ApiKeys.FETCH) {
             rounds += (int) (responseBytes / ROUND_BYTES);
             yieldIfDue(context);
@@ -467,7 +472,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         frames.setAwaitsQuorum(!mayRead && awaitsQuorum());
     }
 
-    /** A bulk request does not count, because it may wait for the memory that the next request holds. */
+    /**
+     * Whether the oldest request in flight is a produce request that waits for its quorum. A bulk request does not
+     * count, because it may instead be waiting for memory that the connection's next request holds.
+     */
     private boolean awaitsQuorum() {
         InFlight oldest = inFlight.peekFirst();
         return oldest != null

@@ -29,7 +29,7 @@ public final class KafkaProbe {
     private KafkaProbe() {}
 
     /**
-     * Says who responds on the connection; empty if it is the expected node. Blocks.
+     * Describes the server at the other end of the connection; empty if it is the expected node. Blocks.
      *
      * @param timeout the timeout of each read
      * @throws IOException if there is no valid response

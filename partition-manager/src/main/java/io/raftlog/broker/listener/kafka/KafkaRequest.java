@@ -41,9 +41,9 @@ record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder or
     }
 
     /**
-     * Whether a disconnect cancels the request and frees its memory. Other work cannot be cancelled, so releasing its
-     * memory early would let reconnecting clients fill the heap. A classic member waits in the coordinator, which counts
-     * it.
+     * Whether a disconnect cancels the request and frees its memory. Other requests cannot be cancelled, so releasing
+     * their memory early would let reconnecting clients fill the heap. JoinGroup and SyncGroup can be released, because
+     * the coordinator accounts for the memory of a waiting member.
      */
     boolean endsWithConnection() {
         return switch (key()) {

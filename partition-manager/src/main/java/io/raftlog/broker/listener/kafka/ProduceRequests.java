@@ -85,7 +85,10 @@ final class ProduceRequests {
             return produce((ProduceRequest) request.body(), round, request.order());
         }
 
-        /** Refuses the batches in a round, so that later ones cannot overtake them if the node becomes ready. */
+        /**
+         * Refuses the batches through a {@link ProduceRound}, which fences their partitions. Later batches then cannot
+         * overtake them if the node becomes ready.
+         */
         @Override
         CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
             ProduceRound refused = start(request);

@@ -83,7 +83,10 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         context.channel().config().setRecvByteBufAllocator(new LimitedReads(this::maxReadBytes, () -> false));
     }
 
-    /** Bytes that are read but cannot be granted stay in {@link #input}, where no budget counts them. */
+    /**
+     * Limits socket reads while memory is scarce, because bytes beyond the lease stay in {@link #input}, where no
+     * budget counts them.
+     */
     private int maxReadBytes() {
         long granted = lease == null ? 0 : Math.max(0, Math.min(length, lease.bytes()) - filled);
         return memory.isScarce() ? (int) granted + NodeBudgets.CONTROL_REQUEST_BYTES : Integer.MAX_VALUE;
@@ -99,7 +102,10 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         return waiting;
     }
 
-    /** Sets whether the connection is paused until a batch has its quorum. None of its requests is stalled meanwhile. */
+    /**
+     * Sets whether the connection is paused until a batch has its quorum. Meanwhile its requests do not count as
+     * stalled.
+     */
     void setAwaitsQuorum(boolean awaitsQuorum) {
         this.awaitsQuorum = awaitsQuorum;
     }
@@ -126,7 +132,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
                 readFrame(context);
             }
         }
-        // A copy of the rest takes less than the socket's direct buffer.
+        // Copy the unread bytes, so that they do not retain the socket's larger direct buffer.
         ByteBuf rest = input.isReadable() ? Unpooled.wrappedBuffer(ByteBufUtil.getBytes(input)) : Unpooled.EMPTY_BUFFER;
         releaseInput();
         input = rest;

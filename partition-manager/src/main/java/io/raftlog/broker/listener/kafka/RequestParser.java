@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An instance parses one request on one thread.
  */
 final class RequestParser extends ByteBufferAccessor {
-    /** Kafka's classes hash the keys of some lists, which takes quadratic time if their hash codes are equal. */
+    /** The limit on one list. Kafka's classes hash the keys of some lists, and collisions take quadratic time. */
     static final int MAX_LIST_ENTRIES = 32_768;
 
     /** A request and its number of entries. The count may include one more for each list. */

@@ -37,7 +37,7 @@ final class ResumeQueue {
         }
     }
 
-    /** A scheduled task runs only after the event loop has served its sockets. */
+    /** Uses a scheduled task, because the event loop serves its sockets before it runs scheduled tasks. */
     private void schedule(EventExecutor loop) {
         loop.schedule(() -> resumeNext(loop), 0, TimeUnit.NANOSECONDS);
     }

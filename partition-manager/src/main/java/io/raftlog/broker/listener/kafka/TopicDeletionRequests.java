@@ -34,7 +34,7 @@ final class TopicDeletionRequests {
     private final KafkaBackend backend;
 
     private record Target(@Nullable String name, Uuid id) implements Comparable<Target> {
-        /** Without an order, names with equal hash codes would take quadratic time. */
+        /** Targets are comparable, because names with colliding hash codes would otherwise take quadratic time. */
         private static final Comparator<Target> ORDER = Comparator.comparing(
                         Target::name, Comparator.nullsFirst(Comparator.<String>naturalOrder()))
                 .thenComparing(Target::id);

@@ -39,7 +39,7 @@ final class TransactionListRequests {
                     Stream.of("PrepareEpochFence", "Dead"))
             .collect(Collectors.toUnmodifiableSet());
 
-    /** Bounds the worst case of matching a pattern against all ids: a pattern of 50 characters fits 200,000 UUIDs. */
+    /** Bounds the cost of matching a pattern against all ids. It allows a 50-character pattern with 200,000 UUIDs. */
     private static final long MAX_MATCH_STEPS = 500_000_000;
 
     private final KafkaBackend backend;

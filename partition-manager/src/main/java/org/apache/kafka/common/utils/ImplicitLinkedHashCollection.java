@@ -15,13 +15,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A list of elements with distinct keys. It replaces the class of this name in kafka-clients, which follows it on a
- * node's class path.
+ * A list of elements with distinct keys. It shadows the class of the same name in kafka-clients, because it comes first
+ * on a node's class path.
  *
- * <p>Every keyed list of Kafka's requests and responses is such a collection. Kafka's own takes cubic time to grow if
- * keys collide, so a request of 48 kB would occupy a thread for minutes. Its lists are built deep in the generated
- * parsers and in the coordinator library, where no guard can reach. This one is an array list, and hashes its keys only
- * if it is searched. A search is linear in the number of keys with the same hash code.
+ * <p>Every keyed list of Kafka's requests and responses is such a collection. Kafka's implementation takes cubic time
+ * to grow if keys collide, so a request of 48 kB would occupy a thread for minutes. The lists are built inside the
+ * generated parsers and the coordinator library, where raftlog cannot check them. This implementation is an array list,
+ * and hashes its keys only if it is searched. A search is linear in the number of keys with the same hash code.
  *
  * <p>Not thread-safe, but an unchanging collection may be read by many threads.
  */
@@ -122,7 +122,7 @@ public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection
         return position >= 0;
     }
 
-    /** Takes linear time, unlike removals through an iterator. */
+    /** Takes linear time, whereas removing the elements through an iterator would take quadratic time. */
     @Override
     public final boolean removeIf(Predicate<? super E> filter) {
         index = null;

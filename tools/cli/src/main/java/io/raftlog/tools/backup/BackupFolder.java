@@ -32,8 +32,8 @@ import java.util.stream.Stream;
  * The folder that holds the backups of a cluster. Each backup is a self-contained subfolder that is named after its
  * start time. Files that several backups share are hard-linked, so they are stored only once.
  *
- * <p>Names come from nodes and manifests, and neither is trusted. Every path in a backup is built by {@link #child}, so
- * that no name and no symbolic link leads out of the backup.
+ * <p>Names come from nodes and manifests, and neither is trusted. Every path in a backup is built by {@link #child},
+ * which prevents path traversal through a name or a symbolic link.
  *
  * <p>Only one process at a time can open the folder for writing.
  */
@@ -98,7 +98,8 @@ final class BackupFolder implements AutoCloseable {
     }
 
     /**
-     * Deletes the partially written files of interrupted backups. They cannot be resumed, and may have filled the disk.
+     * Deletes the partially written files of interrupted backups. These files cannot be reused, and may have filled the
+     * disk.
      */
     private static void removeUnfinished(Path folder) throws IOException {
         try (Stream<Path> entries = subfolders(folder)) {
@@ -254,7 +255,7 @@ final class BackupFolder implements AutoCloseable {
         return List.of();
     }
 
-    /** Hard-links the files. Returns false if the file system has no hard links, or if a file is gone or is a symbolic link. */
+    /** Hard-links the files. Returns false if hard links are unsupported, or a file is gone or is a symbolic link. */
     private static boolean tryLink(List<RecordFile> files, Path backup, String topic, int partition, Path into)
             throws IOException {
         try {

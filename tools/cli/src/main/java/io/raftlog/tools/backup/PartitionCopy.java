@@ -97,9 +97,8 @@ final class PartitionCopy {
     }
 
     /**
-     * Removes the linked files whose records the partition no longer has, because a recovery from a lost majority has
-     * truncated it. A batch includes its offset and leader epoch, so if one batch matches, all earlier ones do (Raft
-     * §5.3).
+     * Removes the linked files that diverge from the partition, as after a recovery from a lost majority has truncated
+     * the log. A batch includes its offset and leader epoch, so if one batch matches, all earlier ones do (Raft §5.3).
      */
     private void unlinkDiverged(long end) throws Exception {
         while (!files.isEmpty()) {

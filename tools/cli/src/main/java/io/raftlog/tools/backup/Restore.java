@@ -306,8 +306,8 @@ public final class Restore {
     }
 
     /**
-     * Restores the group configs. A group that already has configs on the cluster keeps them, because the user set them
-     * after the backup, possibly to replace configs that the cluster refused.
+     * Restores the group configs. A group that already has configs on the cluster is skipped, because those configs are
+     * newer than the backup. The user may have set them to replace configs that the cluster refused.
      */
     private void setGroupConfigs() throws Exception {
         Copies copies = client.admin().copies();

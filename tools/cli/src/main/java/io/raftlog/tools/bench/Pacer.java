@@ -17,8 +17,8 @@ public interface Pacer {
 
     /**
      * Returns a pacer with a fixed rate, starting at {@code startNanos}. Above 10,000 records per second, records are
-     * sent in small bursts and up to 0.5 ms late. Waking up for every record would take a tenth of a core away from the
-     * nodes under test.
+     * sent in small bursts and up to 0.5 ms late. At such rates, waking up for every record would take a tenth of a
+     * core away from the nodes under test.
      */
     static Pacer ofRate(double perSecond, long startNanos) {
         double intervalNanos = 1e9 / perSecond;

@@ -35,7 +35,7 @@ public final class LocalCluster implements AutoCloseable {
 
     private static final long POLL_INTERVAL_MS = 20;
     private static final NodeSignals SIGNALS = new NodeSignals(Duration.ofSeconds(30));
-    /** The offset from the highest conflicting port to the {@code --first-port} that the error message suggests. */
+    /** After a port conflict, the error suggests a {@code --first-port} this far above the highest conflicting port. */
     private static final int SUGGESTED_PORT_OFFSET = 100;
 
     /**
@@ -245,7 +245,7 @@ public final class LocalCluster implements AutoCloseable {
      * that this call started are stopped again. The exception then names the node and the reason, and includes the end
      * of the node's log.
      *
-     * @param timeout how long the nodes may make no progress. A slow start may take much longer
+     * @param timeout the maximum time without progress. A start that keeps making progress may take much longer
      * @param progress called for each node that becomes ready
      */
     public void start(Duration timeout, Consumer<NodeReady> progress) {

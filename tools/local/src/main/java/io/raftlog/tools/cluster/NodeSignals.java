@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Stops, pauses and resumes node processes, and waits for each signal to take effect.
  *
- * @param stopTimeout how long a process may make no progress while it stops gracefully
+ * @param stopTimeout the maximum time without progress during a graceful stop, after which the process is killed
  */
 record NodeSignals(Duration stopTimeout) {
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);

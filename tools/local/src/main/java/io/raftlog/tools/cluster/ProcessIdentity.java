@@ -36,7 +36,7 @@ public record ProcessIdentity(long pid, String startMark) {
         return of(pid).filter(this::equals).isPresent();
     }
 
-    /** The CPU time that the process has used; zero if it has exited, or the system does not tell. */
+    /** The CPU time that the process has used; zero if it has exited, or the system does not report CPU time. */
     Duration cpuTime() {
         return ProcessHandle.of(pid)
                 .flatMap(handle -> handle.info().totalCpuDuration())

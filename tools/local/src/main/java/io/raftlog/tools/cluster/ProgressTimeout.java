@@ -3,17 +3,17 @@ package io.raftlog.tools.cluster;
 import java.time.Duration;
 
 /**
- * A timeout that restarts whenever the awaited processes make progress, so that slow processes are told from stuck
- * ones. A milestone always restarts it. Activity, such as CPU use, restarts it only for a limited time, because a
- * stuck process can be active forever.
+ * A timeout that restarts whenever the awaited processes make progress, to distinguish slow processes from stuck ones.
+ * A milestone, such as a node starting to listen, always restarts the timeout. Mere activity, such as CPU use, restarts
+ * it only for a limited time, because a stuck process can be active forever.
  *
  * <p>Pure: the caller passes all input. Confined to one thread.
  */
 final class ProgressTimeout {
-    /** CPU use counts as progress from 2% of a core on. The timers of a blocked JVM use less. */
+    /** CPU use above 1/50 of a core counts as activity. The background timers of a blocked JVM use less. */
     private static final int MIN_CPU_DIVISOR = 50;
 
-    /** For how many timeouts activity can make up for a missing milestone. */
+    /** The maximum time between two milestones, as a multiple of the timeout. Activity cannot extend it. */
     static final int MAX_TIMEOUTS = 10;
 
     private final long timeoutNanos;
@@ -34,7 +34,7 @@ final class ProgressTimeout {
     /**
      * Records an observation, and returns whether the processes are stuck. The first call starts the timeout.
      *
-     * @param reached the number of milestones so far; it must not be able to grow forever
+     * @param reached the number of milestones so far; must be bounded, or the timeout might never expire
      * @param cpu the total CPU time of the processes whose work cannot be observed otherwise
      */
     boolean hasExpired(long reached, Duration cpu, long nowNanos) {

@@ -28,9 +28,10 @@ import org.jspecify.annotations.Nullable;
  * Waits until nodes that were just started report that they are ready. If a process ends or is stuck, the exception
  * contains the node's error message and the end of its log.
  *
- * <p>A node's milestones are that it listens, that it responds, each replica that it opens, and that it is ready. Before
- * it listens, it loads classes and recovers its logs, and only its CPU use shows progress. While it catches up with the
- * metadata, its metadata version does. The progress of one node extends the wait for all, because they wait for each other.
+ * <p>A node reaches a milestone when it listens, first responds, opens a replica, or becomes ready. Before it listens,
+ * it loads classes and recovers its logs, and only its CPU use shows progress. While it catches up with the metadata, a
+ * change of its metadata version shows progress. The progress of any node restarts the timeout for all nodes, because
+ * they wait for each other.
  *
  * <p>Confined to one thread.
  */
@@ -60,7 +61,7 @@ final class ReadinessWaiter {
     /**
      * Waits until all nodes are ready.
      *
-     * @param timeout how long the nodes may make no progress
+     * @param timeout the maximum time without progress
      * @throws LocalClusterException if one of the nodes does not become ready
      */
     void await(Duration timeout, Consumer<LocalCluster.NodeReady> progress) {

@@ -133,7 +133,7 @@ public final class ProxiedNetwork implements AutoCloseable {
         });
     }
 
-    /** Resets the condition of these directions. */
+    /** Restores the normal condition in these directions. */
     public void heal(Collection<Direction> directions) {
         set(directions, LinkCondition.NORMAL);
     }

@@ -1,6 +1,6 @@
 /**
- * A network between nodes that can be broken without root: every connection from one node to another passes a proxy in
- * this process.
+ * Injects network faults between nodes without root privileges. Every connection from one node to another passes
+ * through a proxy in this process.
  *
  * <pre>
  *  node 1 ──dials──► Relay 1→2 ══ Bridge ══► node 2        one relay for each client, target and port of the target

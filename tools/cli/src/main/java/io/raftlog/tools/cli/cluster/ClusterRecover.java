@@ -144,7 +144,7 @@ final class ClusterRecover extends ChangingSubcommand {
         return lines;
     }
 
-    /** Nodes restart during a recovery, so failures are retried until the deadline. */
+    /** Polls until {@code done} returns true. Failures are retried, because nodes restart during a recovery. */
     private void until(long deadlineNanos, Callable<Boolean> done) throws Exception {
         String failure = "";
         while (System.nanoTime() - deadlineNanos < 0) {
@@ -178,7 +178,9 @@ final class ClusterRecover extends ChangingSubcommand {
                         .isEmpty();
     }
 
-    /** Prints the transactions that are aborted without a known outcome. Their partitions' leaders report them. */
+    /**
+     * Prints the transactions that were aborted because their outcome was lost, as reported by the partition leaders.
+     */
     private boolean reportTransactions(RecoveryReport plan) throws Exception {
         var cluster = await(admin().describeCluster());
         if (!HealthView.ready(cluster).containsAll(plan.survivors())) {
@@ -193,8 +195,8 @@ final class ClusterRecover extends ChangingSubcommand {
     }
 
     /**
-     * Moves committed offsets that lie beyond the kept records back to their end. Otherwise a group would skip the new
-     * records that get these offsets.
+     * Rewinds each committed offset that is beyond the end offset of its recovered partition. Otherwise a group would
+     * skip the new records that get these offsets.
      */
     private boolean rewindGroups(RecoveryReport plan) throws Exception {
         Map<TopicPartition, Long> ends = plan.partitions().stream()
@@ -213,7 +215,8 @@ final class ClusterRecover extends ChangingSubcommand {
                     if (leader.isEmpty()) {
                         return false;
                     }
-                    // Once the partition has reached the offset again, the commit may be a valid one for new records.
+                    // If the high watermark has reached the committed offset again, the group may have committed that
+                    // offset after the recovery.
                     rewind(
                             group,
                             lag.partition(),

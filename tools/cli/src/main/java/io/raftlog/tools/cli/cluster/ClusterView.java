@@ -23,7 +23,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
      * The status of one node.
      *
      * @param state {@code ready}, {@code starting} or {@code unreachable}
-     * @param version the node's version; null if the node did not respond, as are all other nullable fields
+     * @param version the node's version; this and all other nullable fields are null if the node did not respond
      * @param maxHeapBytes the maximum heap size
      * @param reason why the node did not respond; empty if it did
      * @param notices problems that the node reports about itself

@@ -130,7 +130,10 @@ public record HealthView(
         return reasons;
     }
 
-    /** A peer that has sent no heartbeat yet is not suspected either, so only an empty reason shows that it is alive. */
+    /**
+     * Whether any peer receives this node's heartbeats. Tests for an empty reason rather than for suspicion, because a
+     * node that has not sent its first heartbeat is not suspected either.
+     */
     private static boolean sendsHeartbeats(ClusterDescription cluster, int nodeId) {
         return cluster.nodes().stream()
                 .flatMap(node -> node.status().stream())

@@ -48,8 +48,8 @@ public record InstalledNode(@Nullable Path file, Map<String, String> environment
 
     /**
      * Returns the addresses of this node and of the other founding nodes, so that commands work while this node is
-     * down. The others are assumed to have the same distance between their Raft and client ports as this node. The
-     * cluster id ensures that a wrong guess never reaches another cluster.
+     * down. The others are assumed to have the same offset between their Raft and client ports as this node. If a
+     * guessed port belongs to another cluster, the check of the cluster id rejects the connection.
      */
     public ClientConfig clientConfig() {
         NodeConfig config = config();

@@ -163,7 +163,7 @@ public abstract class Subcommand implements Callable<Integer> {
                         .filter(servers -> !servers.isBlank()));
     }
 
-    /** Returns this machine's node, unless a local cluster is in the working directory or {@code RAFTLOG_DATA} is set. */
+    /** Returns this machine's node, unless the working directory has a local cluster or {@code RAFTLOG_DATA} is set. */
     protected final Optional<InstalledNode> installedNode() {
         boolean meansLocalCluster =
                 !stdio().environment().getOrDefault("RAFTLOG_DATA", "").isBlank()

@@ -196,7 +196,10 @@ public final class DebugCommand {
             }
         }
 
-        /** The timeout of a request or a program. It is shorter than the bundle's, so that its own error comes first. */
+        /**
+         * The timeout of one request or external program. It is shorter than the bundle's timeout, so that the step's
+         * own error is reported.
+         */
         private Duration stepTimeout() {
             return global().timeout.dividedBy(2);
         }

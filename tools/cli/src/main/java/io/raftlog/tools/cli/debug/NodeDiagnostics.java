@@ -47,7 +47,7 @@ final class NodeDiagnostics {
     private final Duration timeout;
 
     /**
-     * @param knownPid the node's process; if empty, it is the one that has locked the data directory
+     * @param knownPid the node's pid; if empty, the process that has locked the data directory is used
      * @param timeout the timeout of each request and each program
      */
     NodeDiagnostics(InstalledNode node, Optional<Long> knownPid, Duration timeout) {
@@ -113,7 +113,8 @@ final class NodeDiagnostics {
         Map<String, byte[]> logs = new TreeMap<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "{node,node.*,stdout}.log{,.gz}")) {
             for (Path file : files) {
-                // The node's user owns the directory, and must not make root collect other files through a link.
+                // Skip symbolic links. The node's user owns the directory, and could use a link to make root collect
+                // any file.
                 if (Files.isRegularFile(file, NOFOLLOW_LINKS)) {
                     try (InputStream in = Files.newInputStream(file, NOFOLLOW_LINKS)) {
                         in.skipNBytes(Math.max(0, Files.size(file) - MAX_LOG_BYTES));
@@ -162,7 +163,7 @@ final class NodeDiagnostics {
         return text.toString();
     }
 
-    /** Returns the body of a page of the node's HTTP port. A status of 503 has a body too, with the reason. */
+    /** Sends a GET request to the node and returns the body, even for status 503, whose body gives the reason. */
     private String get(String path) throws Exception {
         NodeAddress address = config.call()
                 .http()

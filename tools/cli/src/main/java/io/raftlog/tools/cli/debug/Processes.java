@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Inspects the process of a node from outside, so that it works when the node hangs. Most of it needs Linux. */
+/** Inspects a node's process from outside, which works even if the node hangs. Most methods need Linux. */
 final class Processes {
     private static final Path PROC = Path.of("/proc");
 

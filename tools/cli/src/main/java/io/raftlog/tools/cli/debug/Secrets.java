@@ -7,7 +7,10 @@ import java.util.stream.Collectors;
 /** Removes secrets from properties, JVM options and environment variables. */
 final class Secrets {
     private static final String REDACTED = "[redacted]";
-    /** A name that suggests a secret, and the rest of its line, because a quoted value may contain blanks. */
+    /**
+     * Matches a name that suggests a secret. The match extends to the end of the line, because a quoted value may
+     * contain spaces.
+     */
     private static final Pattern SECRET = Pattern.compile(
             "(?i)((?:pass(?:word|wd|phrase)?|pwd|secret|token|credential|jaas|auth|key)[\\w.-]*[=: \\t]).*");
 

@@ -17,7 +17,8 @@ import java.time.Duration;
  * Requests a thread dump through the attach socket of a HotSpot JVM. This needs no help from the node's threads, and
  * only root and the node's user can do it.
  *
- * <p>jcmd uses the same socket, but looks for it in its own {@code /tmp}, and the systemd service has a private one.
+ * <p>jcmd cannot be used: it looks for the socket in its own {@code /tmp}, but the systemd service has a private
+ * {@code /tmp}.
  */
 final class ThreadDump {
     /** The protocol version, the command and its three arguments, each terminated by a zero byte. */
@@ -58,7 +59,7 @@ final class ThreadDump {
         return request(socket);
     }
 
-    /** A process in a container has a pid in each namespace, and knows only the last one. */
+    /** Returns the pid that the process itself sees. In a container, that is the pid in the innermost pid namespace. */
     private static String pidInOwnNamespace(Path process) throws IOException {
         return Files.readAllLines(process.resolve("status")).stream()
                 .filter(line -> line.startsWith("NSpid:"))

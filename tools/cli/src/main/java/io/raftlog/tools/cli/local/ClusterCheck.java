@@ -50,8 +50,8 @@ final class ClusterCheck {
     }
 
     /**
-     * Uses a new client, as the command does. An idle connection would keep the old IP address of a node that has moved,
-     * and its first call would fail.
+     * Queries with a new client each time, as {@code cluster health} does. A reused client would keep the old IP
+     * address of a node that has moved, so its next call would fail.
      */
     private HealthView query() {
         try (RaftlogClient client = RaftlogClient.connect(config)) {

@@ -134,7 +134,10 @@ public final class ServerCommand {
             return refused.isTransient(uptime()) ? failure : failure.withExitCode(ExitCode.DO_NOT_RESTART);
         }
 
-        /** The time since the machine's boot; zero if it is unknown, which errs towards a restart. */
+        /**
+         * The time since the machine's boot. Returns zero if unknown, so that a failure to resolve or bind an address
+         * counts as transient, as it does during a boot.
+         */
         private static Duration uptime() {
             try {
                 return Duration.ofSeconds(
@@ -154,7 +157,7 @@ public final class ServerCommand {
                 throw CommandFailure.usage(
                         "there is no log format \"" + format + "\"", "set -Draftlog.log.format to text or json");
             }
-            // Logback would take an unknown level for DEBUG.
+            // Validate the level, because Logback treats an unknown level as DEBUG.
             String level = System.getProperty("raftlog.log.level", "INFO");
             if (!LOG_LEVELS.contains(level.toUpperCase(Locale.ROOT))) {
                 throw CommandFailure.usage(

@@ -104,8 +104,8 @@ public final class Json {
     }
 
     /**
-     * Formats one document of a YAML stream, starting with {@code ---}. Strings are quoted, so that none is read as
-     * another type.
+     * Formats one document of a YAML stream, starting with {@code ---}. Strings are quoted, so that a parser cannot
+     * mistake them for numbers or booleans.
      */
     static String yamlDocument(Object value) {
         return write(YamlDocuments.MAPPER, value).stripTrailing();

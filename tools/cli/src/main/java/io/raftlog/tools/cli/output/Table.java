@@ -19,7 +19,7 @@ public final class Table {
         this.headings = List.of(headings);
     }
 
-    /** Adds a row. Cells are formatted by {@link String#valueOf}, null as a dash, and control characters are escaped. */
+    /** Adds a row. Formats cells with {@link String#valueOf}, shows null as a dash, and escapes control characters. */
     public Table row(@Nullable Object... cells) {
         if (cells.length != headings.size()) {
             throw new IllegalArgumentException(cells.length + " cells under " + headings.size() + " headings");

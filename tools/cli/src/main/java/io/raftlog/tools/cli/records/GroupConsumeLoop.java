@@ -26,7 +26,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Consumes a topic as a group member and prints its records. Offsets are committed after their records have been
  * printed.
  *
- * @param exitAtEnd whether to end when all assigned partitions are read to their end, or no partition will be assigned
+ * @param exitAtEnd whether to exit once all assigned partitions are read to their end, or once it is clear that this
+ *     member gets no partition
  */
 record GroupConsumeLoop(String group, Topic topic, LogPosition from, boolean exitAtEnd, long count) {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);

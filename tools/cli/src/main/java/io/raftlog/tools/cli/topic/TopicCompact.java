@@ -20,8 +20,8 @@ import picocli.CommandLine.Parameters;
 final class TopicCompact extends ChangingSubcommand {
     private static final long POLL_INTERVAL_MS = 300;
     /**
-     * How often the compaction request is repeated. A restarted node has lost the request, and a lagging node may have
-     * compacted too little.
+     * How often the compaction request is repeated. Repeating is needed because a node forgets the request when it
+     * restarts, and a lagging replica compacts only the records that it already has.
      */
     private static final long RESEND_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 

@@ -41,7 +41,8 @@ record TopicDescriptionView(
     /**
      * The status of one partition.
      *
-     * @param firstOffset the log start offset; null if the leader did not respond, as are all other nullable fields
+     * @param firstOffset the log start offset; this and all other nullable fields are null if the leader did not
+     *     respond
      * @param state {@code ok}, {@code no leader}, {@code not writable yet}, or a description of the replicas' problems
      */
     record Partition(
