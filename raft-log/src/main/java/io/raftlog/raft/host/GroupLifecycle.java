@@ -6,6 +6,7 @@ import io.raftlog.raft.machine.RatisStateMachine;
 import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.raft.workaround.BoundedClose;
 import io.raftlog.raft.workaround.ClosingCandidate;
+import io.raftlog.raft.workaround.ClosingLeader;
 import io.raftlog.raft.workaround.ExpectedCloses;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
@@ -143,6 +144,8 @@ final class GroupLifecycle {
             paused.drain(group, bounded.timeout());
             expect.accept(groupId);
             closing.add(groupId);
+            // The closing thread has a pause of its own, because it may outlast this call.
+            paused.pause(group);
             if (bounded.of("group " + groupId, () -> closeDrained(group)).isEmpty()) {
                 throw new IOException("group " + groupId + " did not close within "
                         + bounded.timeout().toSeconds() + " s");
@@ -160,11 +163,13 @@ final class GroupLifecycle {
             ClosingCandidate candidate = ClosingCandidate.of(replica);
             requireSuccess(requests.remove(group.getUuid()));
             candidate.awaitCurrentWrite();
+            ClosingLeader.awaitCurrentEvent(replica);
             machine.logClosed();
             newReplicas.closed(group);
             ((PeerTransport) server.getServerRpc()).forget(group.getUuid());
             return group;
         } finally {
+            paused.resume(group);
             closing.remove(group.getUuid());
         }
     }

@@ -300,8 +300,8 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Closes a group on this node and deletes its Raft log, even if it is quarantined. Does nothing for an unknown
-     * group. If the group does not close in time, the call fails and may be repeated. The group cannot be opened
-     * again until that close has ended.
+     * group. If the group does not close in time, the call fails. A repeated call may delete the Raft log without
+     * waiting for that close, but the group cannot be opened again until the close has ended.
      */
     public void removeGroup(UUID groupId) throws IOException {
         lifecycle.remove(groupId);

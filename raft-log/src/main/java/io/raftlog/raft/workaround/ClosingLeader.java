@@ -25,7 +25,10 @@ public final class ClosingLeader {
         }
     }
 
-    /** Waits for the event in progress. Call it once the leader is marked as stopped, so that no other event starts. */
+    /**
+     * Waits for the start of a leader, or for its event in progress. Call it once the leader or the replica is marked as
+     * stopped, so that no other event starts.
+     */
     public static void awaitCurrentEvent(RaftServer.Division division) {
         synchronized (division) {
             // The event thread holds this lock while it checks that it still leads, and during the event.
