@@ -52,7 +52,7 @@ final class MembershipRules {
     }
 
     private Decision moveReplicas(List<Move> requested) {
-        // Each move copies the membership. Refusing duplicates bounds that cost by the number of partitions.
+        // Each move copies the immutable membership. Refusing duplicates limits a request to one copy per partition.
         Set<PartitionId> moved = new HashSet<>();
         for (Move move : requested) {
             PartitionId partition = PartitionIds.fromProto(move.getPartition());

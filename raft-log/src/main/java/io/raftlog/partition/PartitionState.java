@@ -188,7 +188,7 @@ final class PartitionState {
 
     /** Whether there is a producer that has appended nothing at or beyond this offset and has no open transaction. */
     boolean hasProducersIdleSince(long offset) {
-        // The producers are ordered by their latest append, so the first one that may expire decides.
+        // The producers are ordered by their latest append, so only the first without an open transaction is checked.
         return producers.values().stream()
                 .filter(producer -> !producer.isOpen())
                 .findFirst()

@@ -3,8 +3,8 @@ package io.raftlog.checker;
 import java.util.Optional;
 
 /**
- * The anomalies that a history can contain. They are declared root causes first: an anomaly often causes those that are
- * declared after it.
+ * The anomalies that a history can contain. Root causes come first in this enum: an anomaly often causes those
+ * below it.
  */
 public enum Anomaly {
     FUTURE_READ("future-read", "read before it was sent: the recorder or its clock is broken"),

@@ -70,7 +70,7 @@ final class CompactedKeys implements Detector {
             return Optional.empty();
         }
         String last = acknowledged.trace().value() + " at " + acknowledged.offset();
-        // A tombstone with an unknown outcome may have been appended at any time.
+        // A tombstone with an unknown outcome may also have deleted the key, because it can be appended late.
         boolean mayBeDeleted = acknowledged.isTombstone()
                 || records.stream().anyMatch(sent -> sent.isTombstone() && !scan.follows(sent.send()));
         if (!mayBeDeleted) {

@@ -96,7 +96,7 @@ final class RealtimeLag implements Detector {
             rebalanced.forEach(key -> forget(operation, reader, key.toString()));
             if (operation.is("poll") || operation.is("txn")) {
                 if (!operation.isOk() || !rebalanced.isEmpty()) {
-                    // A failed poll or a rebalance makes the position unknown, so earlier polls no longer show a lag.
+                    // After a failed poll or a rebalance the position is unknown, so earlier polls cannot prove a lag.
                     reader.completePolls.clear();
                 }
                 if (operation.isOk()) {

@@ -64,7 +64,7 @@ public final class RecordBatchFilter {
     private long maxTimestamp = RecordBatch.NO_TIMESTAMP;
     /** The uncompressed size of the retained records. */
     private long keptBytes;
-    /** Like {@link #keptBytes}, with timestamp deltas from the new horizon. */
+    /** The size of the kept records if their timestamps are encoded relative to the new delete horizon. */
     private long keptBytesWithHorizon;
 
     private RecordBatchFilter(RecordBatch batch, long newHorizonMs, int maxDecompressedBytes) {

@@ -169,7 +169,7 @@ public final class TransactionExpiration {
     /**
      * Returns the key of an id's series, which is the set of ids that differ only in their numbers. For Flink's ids,
      * only the subtask and checkpoint numbers are ignored, so jobs {@code job-1} and {@code job-2} have separate
-     * series. Ids whose last transaction was committed form a series of their own.
+     * series. Each series is split in two: the ids whose last transaction was committed, and the others.
      */
     private static String series(Transaction transaction) {
         Matcher flink = SUBTASK_AND_CHECKPOINT.matcher(transaction.id());

@@ -56,8 +56,8 @@ public final class TransactionGate {
     private static final int WAITER_BYTES = 1024;
 
     /**
-     * A hard limit on waiting batches, because shedding begins only after {@link #SHED_DELAY}. Batches of unknown
-     * producers are refused at half of this limit.
+     * The number of waiting batches above which new ones are refused at once. Shedding alone is not enough, because it
+     * begins only after {@link #SHED_DELAY}. The limit is half as high for batches of unknown producers.
      */
     static final int MAX_WAITING_BATCHES = 8_192;
 

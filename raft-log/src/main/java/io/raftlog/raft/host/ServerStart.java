@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts a Raft server with all groups that it has on disk.
  *
- * <p>With a thousand groups, those already open would take the CPU from those still opening: each open group starts
- * elections, and polls ten times a second until its workarounds are installed. So the workarounds are installed during
- * the start, and elections are postponed until all groups are open.
+ * <p>Each open group uses CPU: it starts elections, and Ratis' threads poll ten times a second until the workarounds
+ * are installed. With a thousand groups, this would slow down the opening of the rest. So the workarounds are installed
+ * during the start, and elections are postponed until all groups are open.
  */
 final class ServerStart {
     private static final Logger LOG = LoggerFactory.getLogger(ServerStart.class);

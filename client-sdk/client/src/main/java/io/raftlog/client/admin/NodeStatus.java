@@ -49,7 +49,7 @@ public record NodeStatus(
      *
      * @param suspected whether the peer is suspected to have failed because its heartbeats have stopped
      * @param heartbeatAge the time since the peer's last heartbeat
-     * @param reason why the peer is suspected; empty if it is not suspected
+     * @param reason why the peer is not considered alive; empty if its heartbeats arrive
      */
     public record Peer(int nodeId, boolean suspected, Duration heartbeatAge, String reason) {}
 }

@@ -132,7 +132,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         return settings;
     }
 
-    /** The estimated heap of all groups at the previous call; 0 unless this node is the coordinator. */
+    /** The estimated heap of all groups, as measured after the previous call; 0 unless this node coordinates. */
     public long groupBytes() {
         return usage().groupBytes();
     }

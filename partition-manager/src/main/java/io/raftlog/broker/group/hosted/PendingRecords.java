@@ -42,7 +42,7 @@ final class PendingRecords {
     /** The pending records by producer id, then by the key of the record. */
     private final Map<Long, Map<ByteBuffer, Pending>> open = new HashMap<>();
 
-    /** The producers that have a pending record for each key, so that a write does not visit every transaction. */
+    /** For each key, the producers with a pending record of it. Saves a write from scanning all transactions. */
     private final Map<ByteBuffer, Set<Long>> producers = new HashMap<>();
 
     private long nextOrder;

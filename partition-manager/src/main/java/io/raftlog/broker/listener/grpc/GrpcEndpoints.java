@@ -191,8 +191,8 @@ final class GrpcEndpoints {
     }
 
     /**
-     * Runs the current call's handler, and keeps its request counted until the handler is done. Otherwise a caller that
-     * cancels its calls could start any amount of work.
+     * Runs the current call's handler. The request counts against the {@link CallBudget} until the handler is done, even
+     * if the call is cancelled. Otherwise a caller could start unlimited work by cancelling its calls.
      */
     private static <R> CompletableFuture<R> whileCounted(Supplier<CompletableFuture<R>> handler) {
         CompletableFuture<Void> done = CallBudget.current().retainRequestUntil(new CompletableFuture<>());

@@ -38,7 +38,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     /** The heap of a small parsed request, in addition to its bytes. */
     private static final int OVERHEAD_BYTES = 512;
 
-    /** The user event that tells a connection that one of its leases was evicted. */
+    /** The Netty event that tells a connection that the memory pool has evicted one of its leases. */
     static final Object EVICTED = new Object();
 
     /** The first two bytes of a TLS handshake: the record type and the major version. */

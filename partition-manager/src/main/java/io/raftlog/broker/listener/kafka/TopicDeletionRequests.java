@@ -34,7 +34,7 @@ final class TopicDeletionRequests {
     private final KafkaBackend backend;
 
     private record Target(@Nullable String name, Uuid id) implements Comparable<Target> {
-        /** Targets are comparable, because names with colliding hash codes would otherwise take quadratic time. */
+        /** Makes targets comparable, so that a hash table stays fast if many names have the same hash code. */
         private static final Comparator<Target> ORDER = Comparator.comparing(
                         Target::name, Comparator.nullsFirst(Comparator.<String>naturalOrder()))
                 .thenComparing(Target::id);
