@@ -101,10 +101,8 @@ class OvertakenElectionTest {
             RaftServer.Division division = opened.join().division();
             var closing = new CompletableFuture<Boolean>();
             var resume = new CompletableFuture<Boolean>();
-            var removal = new FutureTask<>(() -> {
-                host.removeGroup(GROUP);
-                return GROUP;
-            });
+            // Ratis itself closes a replica like this. RaftHost.removeGroup would first wait for the lock.
+            var close = new FutureTask<>(division::close, GROUP);
             try {
                 Thread election;
                 long lastIndex;
@@ -121,7 +119,7 @@ class OvertakenElectionTest {
                         closing.complete(true);
                         resume.join();
                     };
-                    new Thread(removal).start();
+                    new Thread(close).start();
                     assertThat(closing).succeedsWithin(DEADLINE);
                 }
                 await().atMost(DEADLINE).until(() -> !election.isAlive());
@@ -130,7 +128,7 @@ class OvertakenElectionTest {
             } finally {
                 resume.complete(true);
             }
-            assertThat(removal).succeedsWithin(DEADLINE);
+            assertThat(close).succeedsWithin(DEADLINE);
             assertThat(halts).isEmpty();
         }
     }
