@@ -302,7 +302,7 @@ final class Mutants {
             new Mutant(
                     "M19-checkpoint",
                     "the directory is not synced after a checkpoint is renamed",
-                    List.of(in(LOG + "disk.ChecksummedFile", "write")
+                    List.of(in(LOG + "disk.Disk", "replace")
                             .calls(LOG + "disk.Disk", "syncDirectory")
                             .isLeftOut()),
                     new Detector(
