@@ -2,6 +2,7 @@ package io.raftlog.partition;
 
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.RaftGroupHandle;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -87,7 +88,8 @@ final class LeaderTerms {
     private void startLeading(long ofTerm) {
         stopLeading();
         AppliedCommands applied = files.get().applied();
-        files.get().writes().settleEnd(applied.nextOffset());
+        long appliedIndex = applied.position().map(EntryPosition::index).orElse(-1L);
+        files.get().writes().settleEnd(appliedIndex, applied.nextOffset());
         leader = new PartitionLeader(
                 ofTerm,
                 applied.stateCopy(),

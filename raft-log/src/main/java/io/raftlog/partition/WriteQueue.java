@@ -38,6 +38,8 @@ final class WriteQueue {
     private final ArrayDeque<Pending> queue = new ArrayDeque<>();
     /** End offset of the log including queued entries. */
     private long endOffset;
+    /** The Raft index of the last queued entry, or of the entry before a later truncation; -1 at first. */
+    private long lastIndex = -1;
     /** The Raft index of the last dequeued entry, or of the entry before the last dequeued truncation; -1 at first. */
     private long taken = -1;
     /**
@@ -58,19 +60,23 @@ final class WriteQueue {
 
     /**
      * Sets the end offset once all entries of the Raft log are applied. Any bytes beyond that offset were left by a
-     * crash.
+     * crash. Does nothing if there is a later entry: this replica was deposed, and the entry is from the next leader.
      */
-    synchronized void settleEnd(long offset) {
-        endOffset = offset;
+    synchronized void settleEnd(long appliedIndex, long offset) {
+        if (lastIndex <= appliedIndex) {
+            endOffset = offset;
+        }
     }
 
     synchronized void write(long index, AppendBatches command, List<ByteBuffer> data) {
         queue.add(new Pending(index, command, data));
         endOffset = command.nextOffset();
+        lastIndex = index;
     }
 
     synchronized void truncate(long index) {
         queue.add(new Pending(index, null, List.of()));
+        lastIndex = Math.min(lastIndex, index - 1);
     }
 
     /**

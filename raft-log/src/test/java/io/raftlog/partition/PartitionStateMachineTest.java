@@ -104,6 +104,21 @@ class PartitionStateMachineTest {
         assertThat(next).isCompletedWithValue(new AppendResult.Appended(1, false, 0));
     }
 
+    /** The apply thread may learn of a won election only after the next leader's entry has arrived. */
+    @Test
+    void aLeadershipThatIsAnnouncedAfterItsEndKeepsTheEntriesOfTheNextLeader() {
+        append("a");
+        HeldRaftGroup.Held next = group.held.element();
+        machine.passed(new EntryPosition(TERM, index++));
+        enter(next);
+
+        machine.leaderReady(TERM);
+        machine.leaderLost();
+        commit(next);
+
+        assertThat(machine.highWatermark().offset()).isEqualTo(1);
+    }
+
     @Test
     void anAppliedEntryWhoseBytesAreMissingStopsTheReplica() {
         append("a");
