@@ -15,6 +15,8 @@ import io.raftlog.protocol.v1.FetchPartition;
 import io.raftlog.protocol.v1.FetchRequest;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
+import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.ListGroupsRequest;
 import io.raftlog.protocol.v1.ReplicaStatus;
 import io.raftlog.raft.InapplicableEntryException;
 import java.io.IOException;
@@ -34,7 +36,8 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Starts a node on a damaged copy of a data directory. Invariant: the node serves its replicas or quarantines them, or
- * it refuses to start and says where the damaged files are. It halts only at a committed entry that cannot be applied.
+ * it refuses to start and says where the damaged files are. A node that serves also coordinates groups, or has a notice
+ * that says why not. It halts only at a committed entry that cannot be applied.
  *
  * <p>A message is an edit instead of a file's content, because ids and times differ in each run. It has the kind of
  * file, a byte that selects among the files of that kind, an {@link Edit}, an offset of two bytes, and the new bytes.
@@ -179,12 +182,13 @@ final class FilesTarget implements FuzzTarget {
                 throw e;
             }
             GetNodeStatusResponse status = statusOf(node);
-            if (status.getReady() && status.getReplicasList().stream().allMatch(ReplicaStatus::getWritable)) {
+            if (status.getReady()
+                    && status.getReplicasList().stream().allMatch(ReplicaStatus::getWritable)
+                    && (hasNotice(status, ErrorCode.COORDINATOR_FAILED) || listsGroups(node))) {
                 status.getReplicasList().forEach(replica -> fetch(node, replica));
                 return;
             }
-            if (status.getNoticesList().stream()
-                    .anyMatch(notice -> notice.getCode() == ErrorCode.REPLICA_QUARANTINED.id())) {
+            if (hasNotice(status, ErrorCode.REPLICA_QUARANTINED)) {
                 return;
             }
             assertThat(deadline - System.nanoTime())
@@ -192,6 +196,17 @@ final class FilesTarget implements FuzzTarget {
                     .isPositive();
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
+    }
+
+    private static boolean hasNotice(GetNodeStatusResponse status, ErrorCode code) {
+        return status.getNoticesList().stream().anyMatch(notice -> notice.getCode() == code.id());
+    }
+
+    private static boolean listsGroups(FuzzedNode node) {
+        return !GroupsGrpc.newBlockingStub(node.channel())
+                .withDeadlineAfter(FuzzedNode.TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .listGroups(ListGroupsRequest.getDefaultInstance())
+                .hasError();
     }
 
     /** Returns an empty status if the port is closed: a node closes it before it reports that it refuses to start. */

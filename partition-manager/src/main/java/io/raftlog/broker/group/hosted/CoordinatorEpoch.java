@@ -48,6 +48,7 @@ final class CoordinatorEpoch implements AutoCloseable {
     private final GroupCoordinatorMetrics groupMetrics = new GroupCoordinatorMetrics(registry, metrics);
     private final HeartbeatWaiters waiters = new HeartbeatWaiters();
     private final GroupOverrides overrides;
+    private final CompletableFuture<?> loaded;
     private TopicsImage topics;
 
     /**
@@ -69,6 +70,7 @@ final class CoordinatorEpoch implements AutoCloseable {
         this.threads = threads;
         this.topics = new TopicsImage(metadata);
         var partition = new GroupLogPartition(log, image, transactions, threads.background(), onFailure);
+        loaded = partition.loaded();
         var config = new GroupCoordinatorConfig(settings.coordinatorConfig());
         overrides = new GroupOverrides(settings);
         overrides.update(metadata.groupConfigs());
@@ -99,6 +101,11 @@ final class CoordinatorEpoch implements AutoCloseable {
         var builder = new GroupCoordinatorShard.Builder(config, groups);
         builder.withAuthorizerPlugin(Optional.empty());
         return builder;
+    }
+
+    /** See {@link GroupLogPartition#loaded}. Kafka's runtime only logs a failed load, and then refuses every request. */
+    CompletableFuture<?> loaded() {
+        return loaded;
     }
 
     /** Runs a write operation. The future completes once its records are on disk on a majority. */

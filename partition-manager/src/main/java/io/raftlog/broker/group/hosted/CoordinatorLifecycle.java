@@ -3,6 +3,7 @@ package io.raftlog.broker.group.hosted;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.GroupLogImage;
 import io.raftlog.metadata.LatestMetadata;
@@ -114,7 +115,7 @@ final class CoordinatorLifecycle implements MetadataLeadership {
                 image.records().size());
         openEpoch = image.epoch();
         try {
-            epoch = new CoordinatorEpoch(
+            var started = new CoordinatorEpoch(
                     log,
                     image,
                     images.latest(),
@@ -122,12 +123,28 @@ final class CoordinatorLifecycle implements MetadataLeadership {
                     this::hasOffsets,
                     threads.get(),
                     cause -> lifecycle.execute(() -> restart(id, log, image.epoch(), cause)));
-            startFailure = null;
+            epoch = started;
+            started.loaded().whenCompleteAsync((done, cause) -> loaded(id, log, started, cause), lifecycle);
         } catch (RuntimeException | LinkageError e) {
-            startFailure = e;
-            LOG.error("cannot start the group coordinator; retrying in {}", START_RETRY_BACKOFF, e);
-            timer.after(START_RETRY_BACKOFF, () -> lifecycle.execute(() -> open(id, log)));
+            retryStart(id, log, e);
         }
+    }
+
+    private void loaded(long id, GroupLog log, CoordinatorEpoch started, @Nullable Throwable failure) {
+        if (!started.equals(epoch)) {
+            return;
+        }
+        if (failure == null) {
+            startFailure = null;
+        } else {
+            retryStart(id, log, Futures.cause(failure));
+        }
+    }
+
+    private void retryStart(long id, GroupLog log, Throwable failure) {
+        startFailure = failure;
+        LOG.error("cannot start the group coordinator; retrying in {}", START_RETRY_BACKOFF, failure);
+        timer.after(START_RETRY_BACKOFF, () -> lifecycle.execute(() -> open(id, log)));
     }
 
     /** Reports a coordinator that cannot start. */

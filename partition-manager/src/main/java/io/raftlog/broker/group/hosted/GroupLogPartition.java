@@ -44,6 +44,7 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
     private final OffsetTransactions transactions;
     private final GroupRecordSerde serde = new GroupRecordSerde();
     private final PendingRecords pending = new PendingRecords();
+    private final CompletableFuture<LoadSummary> loaded = new CompletableFuture<>();
     private @Nullable GroupLogImage image;
     private long nextOffset;
     /** The end offset as the Kafka library counts it, without the extra records of {@link PendingRecords}. */
@@ -83,7 +84,12 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
     public CompletableFuture<LoadSummary> load(TopicPartition shard, CoordinatorPlayback<CoordinatorRecord> playback) {
         GroupLogImage snapshot = Objects.requireNonNull(image, "an epoch is loaded once");
         image = null;
-        return CompletableFuture.supplyAsync(() -> load(snapshot, playback), loading);
+        return loaded.completeAsync(() -> load(snapshot, playback), loading);
+    }
+
+    /** Completes when the group log is loaded. Fails with {@link CorruptGroupLogException} if it cannot be. */
+    CompletableFuture<?> loaded() {
+        return loaded;
     }
 
     private LoadSummary load(GroupLogImage snapshot, CoordinatorPlayback<CoordinatorRecord> playback) {
@@ -104,10 +110,7 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
                     pending.replace(one.record());
                 }
             } catch (RuntimeException e) {
-                throw new IllegalStateException(
-                        "the record at offset " + one.offset() + " of the log of consumer groups is inconsistent"
-                                + " with the preceding records: " + e.getMessage(),
-                        e);
+                throw new CorruptGroupLogException(one.offset(), "is inconsistent with the preceding records", e);
             }
             size += one.record().key().remaining() + value.remaining();
         }

@@ -32,7 +32,7 @@ final class GroupRecordSerde extends GroupCoordinatorRecordSerde {
      * Decodes a record of the group log. The group log contains no tombstones.
      *
      * @param offset the record's offset in the group log, for the error message
-     * @throws IllegalStateException if the bytes are not a valid record
+     * @throws CorruptGroupLogException if the bytes are not a valid record
      */
     CoordinatorRecord read(long offset, ByteBuffer key, ByteBuffer value) {
         try {
@@ -42,10 +42,7 @@ final class GroupRecordSerde extends GroupCoordinatorRecordSerde {
                     : deserialize(key.duplicate(), value.duplicate());
         } catch (RuntimeException e) {
             // For invalid bytes the Kafka library throws exceptions of many types.
-            throw new IllegalStateException(
-                    "the record at offset " + offset + " of the log of consumer groups cannot be read: "
-                            + e.getMessage(),
-                    e);
+            throw new CorruptGroupLogException(offset, "cannot be read", e);
         }
     }
 

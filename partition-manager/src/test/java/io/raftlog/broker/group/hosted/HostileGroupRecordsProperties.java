@@ -84,7 +84,7 @@ class HostileGroupRecordsProperties {
 
         if (refused.isPresent()) {
             assertThat(refused.get())
-                    .isInstanceOf(IllegalStateException.class)
+                    .isInstanceOf(CorruptGroupLogException.class)
                     .hasMessageContaining("offset " + hit.offset() + " of the log of consumer groups");
         } else {
             assertThat(new RebalanceHistory(index, Time.SYSTEM).history(SimulatedGroups.GROUP))
