@@ -9,7 +9,10 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.kafka.core.KafkaTemplate;
 
-/** Shares the cached context of {@link KitchenTest}, with the other order of annotations and the other lifecycle. */
+/**
+ * Shares the cached context of {@link KitchenTest}, although this class has its annotations in reverse order and uses
+ * the per-class lifecycle.
+ */
 @SpringBootTest(properties = "spring.kafka.bootstrap-servers=${raftlog.kafka.servers}")
 @RaftlogCluster(reset = false)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

@@ -33,7 +33,7 @@ class ShopTest {
         assertThat(read).containsExactly("2 teas", "1 scone");
     }
 
-    /** The nodes' libraries are not the application's. */
+    /** The classes and resources of the nodes must not leak onto the application's class path. */
     @Test
     void nothingOfTheNodesIsOnItsClassPath() {
         assertThat(getClass().getResource("/io/raftlog/broker/Node.class")).isNull();

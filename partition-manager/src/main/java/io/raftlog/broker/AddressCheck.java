@@ -34,7 +34,7 @@ import java.util.concurrent.CompletableFuture;
  * Probes the addresses that this node and the other nodes advertise, and exchanges pings with the other nodes. {@link
  * AddressFindings} decides what is probed and what is reported.
  *
- * <p>Thread-safe. Probes block, so the two kinds of check run on separate threads.
+ * <p>Thread-safe. Probes block, so the Raft ports and the client ports are checked on separate threads.
  */
 final class AddressCheck {
     /** A ping tells the receiver that the sender is running, and which ports the sender has. */
@@ -47,7 +47,7 @@ final class AddressCheck {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
-    /** Further ports in a ping are ignored, so that a peer cannot make this node probe without bound. */
+    /** The maximum number of ports taken from one ping, so that a peer cannot make this node run unlimited probes. */
     private static final int MAX_PORTS = 16;
 
     private final NodeContext node;
@@ -111,8 +111,8 @@ final class AddressCheck {
 
     /**
      * Returns a node's new Raft address if the node has moved to another host. The Raft groups keep the original
-     * address, so the new host is taken from the client address. The client address in a ping is preferred, because the
-     * metadata is updated later.
+     * address, so the new host is taken from the node's client address. That address comes from the node's last ping if
+     * possible, because the metadata learns of a move later.
      */
     private Optional<NodeAddress> movedTo(NodePort raft) {
         return findings.clientAddress(raft.nodeId())
@@ -141,7 +141,7 @@ final class AddressCheck {
             return fault(Cause.UNREACHABLE, "this machine cannot resolve the name");
         }
         Cause cause = Cause.UNREACHABLE;
-        // A channel's socket is interruptible, so a probe does not delay the node's stop.
+        // Unlike a plain socket, the socket of a SocketChannel can be interrupted, so a probe does not delay shutdown.
         try (Socket socket = SocketChannel.open().socket()) {
             socket.connect(address, (int) CONNECT_TIMEOUT.toMillis());
             cause = Cause.NO_RESPONSE;

@@ -35,7 +35,7 @@ final class AddressFindings {
      *
      * @param incarnation identifies one run of the node
      * @param ports all its ports except the Raft port
-     * @param failing the ports whose last probe by the node itself has failed
+     * @param failing the ports that failed when the node last probed its own ports
      */
     record Report(long incarnation, List<NodePort> ports, Set<NodePort> failing) {}
 
@@ -62,7 +62,7 @@ final class AddressFindings {
     private static final class Failure {
         Fault fault;
 
-        /** The repetitions of the fault while the port's node was running. */
+        /** How often the fault has recurred while the port's node was known to be running. */
         int confirmations;
 
         /** The number of failed probes since the last ping from the port's node. */
@@ -108,8 +108,8 @@ final class AddressFindings {
     /**
      * @param raft this node's Raft port
      * @param own this node's other ports
-     * @param listen the bind address of the Raft port, and of each port that advertises a configured or derived
-     *     address. The remaining ports advertise their bound address, which this node need not probe
+     * @param listen the bind addresses of the own ports that this node must probe: the Raft port, and each port with a
+     *     configured or derived advertised address. A port that simply advertises its bind address needs no probe
      */
     AddressFindings(
             NodePort raft, long incarnation, List<NodePort> own, Map<NodePort, NodeAddress> listen, PeerRoutes routes) {
@@ -152,7 +152,7 @@ final class AddressFindings {
         return !port.address().isLoopback() && routes.to(known).equals(known);
     }
 
-    /** Returns the client address that a node, which may be this one, has in its current or last run. */
+    /** Returns this node's own client address, or the client address in another node's last ping. */
     synchronized Optional<NodeAddress> clientAddress(int nodeId) {
         return Stream.concat(own.stream(), peerPorts())
                 .filter(port -> port.nodeId() == nodeId && port.kind() == Kind.CLIENT)

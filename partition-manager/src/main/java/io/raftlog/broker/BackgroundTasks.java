@@ -108,7 +108,8 @@ final class BackgroundTasks implements AutoCloseable {
         AddressCheck addresses = new AddressCheck(node, consensus, serving);
         CompletableFuture<Void> admitted = registration.outcome();
         node.notices().add(() -> addresses.notices(admitted.isDone()));
-        // Lost contact is reported only after admission. Until then, the address check reports the unreachable nodes.
+        // Lost contact with the majority is reported only after the cluster has accepted this node. Until then, the
+        // address check reports the unreachable nodes.
         node.notices()
                 .add(() ->
                         admitted.isDone() ? consensus.majority().lost().stream().toList() : List.of());
@@ -155,7 +156,7 @@ final class BackgroundTasks implements AutoCloseable {
      * Starts the tasks. No replica is opened, moved or served before the node is registered: until then its copy of the
      * metadata may be outdated.
      *
-     * @param registered runs on the registration's thread before the gate opens, and may block
+     * @param registered runs on the registration's thread before {@code gate} admits client requests, and may block
      * @return a future that fails if the cluster refuses the node
      */
     CompletableFuture<Void> start(ServingGate gate, Runnable registered) {

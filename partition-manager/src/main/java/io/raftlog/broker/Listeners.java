@@ -103,7 +103,7 @@ final class Listeners {
         }
     }
 
-    /** @param key the configuration key that sets {@code listen}, which the hint names */
+    /** @param key the configuration key that sets {@code listen}; the error's hint names this key */
     static NodeStartException refusal(String what, NodeAddress listen, String key, Exception failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof NewerFormatException || cause instanceof NewerCommandException) {

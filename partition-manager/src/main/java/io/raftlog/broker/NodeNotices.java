@@ -18,10 +18,16 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 final class NodeNotices {
-    /** This limit is above the normal skew of synchronized clocks plus the delay of a heartbeat. */
+    /**
+     * A larger clock skew causes a warning. The limit is above the normal skew of synchronized clocks plus the delay of
+     * a heartbeat.
+     */
     private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
-    /** This limit is longer than replication plus an election in the metadata group. */
+    /**
+     * Metadata that lags for longer causes a warning. The limit allows for replication plus an election in the metadata
+     * group.
+     */
     private static final Duration MAX_METADATA_LAG = Duration.ofSeconds(30);
 
     private final List<Supplier<List<StatusNotice>>> sources = new CopyOnWriteArrayList<>();
@@ -30,7 +36,10 @@ final class NodeNotices {
         sources.add(source);
     }
 
-    /** Adds a source of root causes. Its notices are listed first, because a refusal names only the first notice. */
+    /**
+     * Adds a source whose notices are listed first. Use it for root causes, because the error for a refused request
+     * quotes only the first notice.
+     */
     void addFirst(Supplier<List<StatusNotice>> source) {
         sources.add(0, source);
     }

@@ -29,7 +29,7 @@ record NodePort(int nodeId, Kind kind, String name, NodeAddress address) {
         }
     }
 
-    /** Names the port in messages. The ports of different nodes that serve the same callers have the same label. */
+    /** Returns the port's name for use in messages. Corresponding ports have the same label on all nodes. */
     String label() {
         return name.isEmpty() ? kind.label : kind.label + " \"" + name + "\"";
     }

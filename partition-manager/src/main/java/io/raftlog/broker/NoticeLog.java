@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class NoticeLog {
     private static final Logger LOG = LoggerFactory.getLogger(LogLevels.NOTICE_LOGGER);
 
-    /** A change is logged only if two consecutive polls see it, so that a brief one causes no lines. */
+    /** A change is logged only if two consecutive polls see it, so that a short-lived notice is not logged. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private record Key(ErrorCode code, String subject) {}

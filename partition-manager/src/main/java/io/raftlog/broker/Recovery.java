@@ -57,9 +57,9 @@ record Recovery(
     }
 
     /**
-     * Must be called when the node is registered, before it serves clients. Blocks for up to two seconds. Nodes that a
-     * recovery has excluded can still form a quorum and register with each other. This call is the last chance for such
-     * a node to reach the recovered cluster and be fenced.
+     * Must be called when the node is registered, before it serves clients. Blocks for up to two seconds. Registration
+     * alone is not enough, because the nodes that a recovery has excluded can still form a quorum among themselves.
+     * This call is the last chance to fence such a node before it serves clients.
      */
     void registered() {
         check.callAll();

@@ -23,10 +23,10 @@ import java.util.stream.Collectors;
  * @param states the states of the nodes that are not {@link NodeState#ACTIVE}
  * @param reassignments the reassignments in progress, in the order in which they were requested
  * @param departed by partition, the nodes that must delete their replica and have not yet reported the deletion
- * @param blank by partition, the nodes whose newly created replica has not yet been reported to hold entries; any other
- *     empty replica has lost data
- * @param lostMetadata the nodes that must be removed from the metadata group because their replica is lost, mapped to
- *     the id of the data directory in which it will be rebuilt
+ * @param blank by partition, the nodes whose replica is new and has not yet reported any entries. An empty replica that
+ *     is not listed here has lost data
+ * @param lostMetadata the nodes that must be removed from the metadata group because their replica is lost. Each maps
+ *     to the id of the data directory in which the replica will be rebuilt
  * @param removed the nodes that were removed from the cluster, mapped to the id of their data directory
  */
 public record ClusterMembership(
@@ -136,8 +136,8 @@ public record ClusterMembership(
         }
 
         /**
-         * Records a partition's new replica set. The given nodes are no longer marked as departed, and all other nodes
-         * are no longer marked as blank.
+         * Records a partition's new replica set. Removes the given nodes from the partition's {@code departed} set, and
+         * all other nodes from its {@code blank} set.
          */
         void keepReplicas(PartitionId partition, List<Integer> nodeIds) {
             nodeIds.forEach(nodeId -> forget(departed, partition, nodeId));
@@ -147,7 +147,9 @@ public record ClusterMembership(
                     .forEach(nodeId -> forget(blank, partition, nodeId));
         }
 
-        /** Marks the replicas of the topic's partitions from {@code firstPartition} on as blank (without entries). */
+        /**
+         * Marks replicas as blank (without entries), for {@code firstPartition} and all later partitions of the topic.
+         */
         void addBlank(RegisteredTopic topic, int firstPartition) {
             for (int i = firstPartition; i < topic.partitions().size(); i++) {
                 SortedSet<Integer> replicas =

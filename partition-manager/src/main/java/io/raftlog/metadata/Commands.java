@@ -183,7 +183,7 @@ public final class Commands {
                 .build();
     }
 
-    /** One element of {@link #moveReplicas}. */
+    /** Creates one move for a {@link #moveReplicas} command. */
     public static Move move(PartitionId partition, List<Integer> target) {
         return Move.newBuilder()
                 .setPartition(PartitionIds.toProto(partition))

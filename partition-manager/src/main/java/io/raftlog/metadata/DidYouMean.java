@@ -9,7 +9,10 @@ import java.util.List;
 public final class DidYouMean {
     private static final int MAX_SUGGESTIONS = 3;
 
-    /** Bounds the character comparisons of one search, which also runs on the apply thread of the metadata group. */
+    /**
+     * Bounds the character comparisons of one search, because a search may run on the apply thread of the metadata
+     * group.
+     */
     private static final int MAX_STEPS = 250_000;
 
     private DidYouMean() {}

@@ -7,9 +7,9 @@ import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.TransactionChange;
 
 /**
- * Decides whether the leader of the metadata group appends a command that another node has forwarded. Applying a
- * decoded command never fails, but its values reach Raft groups, partitions and clients. So the leader also refuses
- * values that no correct node proposes.
+ * Decides whether the leader of the metadata group appends a command that another node has forwarded. A decoded command
+ * can always be applied, but bad values in it could harm Raft groups, partitions and clients. The leader therefore also
+ * refuses values that a correct node would never propose.
  */
 public final class ForwardedCommands {
     /** The maximum number of changes in one command. Every replica builds a reply for each change. */
@@ -26,7 +26,7 @@ public final class ForwardedCommands {
      * @param image the leader's metadata
      */
     static void validate(Command command, int nodeId, MetadataImage image) {
-        // Replicas of an older version could not apply such a command.
+        // Replicas of an older version could not apply a command that needs a higher cluster level.
         require(
                 Commands.minLevel(command) <= image.level()
                         && command.getFormat() <= Format.METADATA_COMMAND.at(image.level()),
@@ -42,12 +42,13 @@ public final class ForwardedCommands {
         }
     }
 
-    /** Whether a node needs the command before it is registered. */
+    /** Whether the command is needed to join the cluster, so that an unregistered node may send it. */
     private static boolean isForJoining(Command command) {
         return command.hasBarrier()
                 || command.hasRegisterNode()
                 || command.getMembership().hasReplaceMetadataReplica()
-                // Several founders may try to raise the level of a new cluster. Only the first attempt has an effect.
+                // Several of a new cluster's first nodes may try to raise its cluster level. Only the first attempt has
+                // an effect.
                 || (command.hasRaiseLevel() && command.getRaiseLevel().getAbleNodesCount() == 0);
     }
 
@@ -65,8 +66,8 @@ public final class ForwardedCommands {
                 !change.hasReplaceMetadataReplica()
                         || change.getReplaceMetadataReplica().getNodeId() == nodeId,
                 "a node can replace only its own replica");
-        // A command with metadata_lost is appended only by a takeover, and is never forwarded. It fences every
-        // transactional producer, even if its plan does not apply.
+        // Only a node that takes over the metadata group appends a command with metadata_lost, and it never forwards
+        // that command. Refuse it, because it would fence every transactional producer, even if its plan is rejected.
         require(!change.getRecover().getMetadataLost(), "the metadata group has its majority");
     }
 

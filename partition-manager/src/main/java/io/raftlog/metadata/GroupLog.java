@@ -16,10 +16,10 @@ public interface GroupLog {
     CompletableFuture<GroupLogImage> open();
 
     /**
-     * Appends at {@code baseOffset} in the epoch that {@link #open} started. Completes with the end offset once the
-     * records are on disk on a majority and applied here. Appends by one thread keep their order. After {@link
-     * GroupLogRefusedException} the records were not appended and never will be; after any other failure the outcome is
-     * unknown.
+     * Appends at {@code baseOffset} in the epoch that {@link #open} started. Completes with the end offset once a
+     * majority has the records on disk and this node has applied them. Appends by one thread keep their order. After
+     * {@link GroupLogRefusedException} the records were not appended and never will be; after any other failure the
+     * outcome is unknown.
      */
     CompletableFuture<Long> append(long epoch, long baseOffset, List<GroupRecord> records);
 

@@ -10,7 +10,7 @@ import java.util.Map;
 
 /**
  * The log of consumer groups, compacted by key. Only the coordinator that opened it last may append, and only at the
- * expected end offset. This fences older coordinators, and refuses appends that follow a lost one.
+ * expected end offset. This fences older coordinators, and refuses appends that follow a lost append.
  *
  * <p>Confined to the apply thread of the metadata group.
  */

@@ -208,7 +208,7 @@ final class MembershipRules {
         int nodeId = replica.getNodeId();
         if (membership.hasLeft(partition, nodeId)) {
             draft.change(it -> it.replicaDeleted(partition, nodeId));
-            // An under-replicated partition may have waited for this node.
+            // Now that its old replica is deleted, the node may get a new replica of an under-replicated partition.
             return moves.settled();
         }
         return draft.done();
@@ -267,7 +267,7 @@ final class MembershipRules {
         draft.change(it -> it.setState(nodeId, state));
         for (Reassignment inProgress : membership.reassignments().values()) {
             if (inProgress.isRebuild() && inProgress.incoming() == nodeId) {
-                // The replica will be rebuilt on another node.
+                // Drop the rebuild on this node, because the replica will move to another node.
                 moves.end(inProgress.partition());
             } else if (inProgress.incoming() == nodeId && inProgress.phase() != Reassignment.Phase.REVERTING) {
                 moves.cancel(inProgress);
@@ -285,8 +285,8 @@ final class MembershipRules {
     }
 
     /**
-     * Records that replicas hold entries. The command increments the metadata version even if it has no effect; all
-     * replicas must agree on the version, so this behavior must be preserved.
+     * Records that replicas hold entries. The command increments the metadata version even if it has no effect. Do not
+     * optimize that away: old and new releases must compute the same version.
      */
     private Decision replicasBegun(ReplicasOfNode replicas) {
         draft.change(it -> it.markWritten(replicas.getNodeId(), PartitionIds.fromProto(replicas.getPartitionsList())));
@@ -296,7 +296,8 @@ final class MembershipRules {
     private Decision replaceMetadataReplica(DirectoryOfNode directory) {
         RegisteredNode node = draft.nodes().get(directory.getNodeId());
         if (node == null || !node.directoryId().equals(ByteStrings.uuid(directory.getDirectoryId()))) {
-            // The directory is not registered yet. The replica is marked as lost when the node registers with it.
+            // The new directory is not registered yet. The node's metadata replica will be marked as lost when the node
+            // registers that directory.
             return draft.done();
         }
         new RegistrationRules(draft).markMetadataLost(node);
@@ -305,8 +306,8 @@ final class MembershipRules {
 
     private Decision metadataReplicaRemoved(int nodeId) {
         RegisteredNode node = draft.nodes().get(nodeId);
-        // Keep the node marked until its new directory is registered, so that it gets no replicas and is not added to
-        // the group again.
+        // Keep the node in lostMetadata until its new directory is registered. Until then, the node must not get
+        // replicas or rejoin the metadata group.
         if (node == null || !node.directoryId().equals(membership.lostMetadata().get(nodeId))) {
             return draft.done();
         }

@@ -48,8 +48,8 @@ public final class MetadataCodec {
         }
         Command.Builder builder = command.toBuilder();
         if (clusterLevel < 2 && command.hasRegisterNode()) {
-            // Level 1 nodes ignore the replica limit. Clear it, or a changed limit would increment the metadata version
-            // only on newer nodes.
+            // Nodes that support only cluster level 1 ignore the replica limit. Clear the field, because a changed
+            // limit would otherwise increment the metadata version only on newer nodes.
             builder.getRegisterNodeBuilder().clearReplicaLimit();
         }
         int minFormat = Format.METADATA_COMMAND.at(Math.max(1, minLevel));

@@ -23,19 +23,21 @@ import org.jspecify.annotations.Nullable;
  * A mutable copy of the metadata that is used while a command is decided, so that later rules see the effect of earlier
  * rules. The image that the draft starts from does not change.
  *
- * <p>Each mutating method increments the version, even if it has no effect. All replicas must agree on the version, so
- * this behavior must be preserved.
+ * <p>Each mutating method increments the version, even if it has no effect. Do not optimize that away: old and new
+ * releases must compute the same version.
  *
  * <p>An instance is used for a single command.
  */
 final class MetadataDraft {
-    /** The number of deleted topics whose ids are kept. All replicas must agree on it. */
+    /** The number of deleted topics whose ids are kept. All replicas must use the same number. */
     static final int MAX_DELETED_TOPICS = 16_384;
 
     private final MetadataImage before;
     private final NavigableMap<Integer, RegisteredNode> nodes;
     private final SortedMap<String, RegisteredTopic> topics;
-    /** Immutable, and copied only by a deletion, because it may be large. */
+    /**
+     * The ids of deleted topics. The set may be large, so it is immutable and is copied only when a topic is deleted.
+     */
     private Set<UUID> deletedTopics;
     /** The replicas of all topics, computed lazily because most commands do not need them. */
     private @Nullable Map<PartitionId, List<Integer>> replicas;
@@ -177,7 +179,7 @@ final class MetadataDraft {
         return first;
     }
 
-    /** Skips the producer ids and the versions that lost entries of the metadata group may have used. */
+    /** Skips the producer ids and the versions that may have been used by lost entries of the metadata group. */
     void skipLostEntries() {
         nextProducerId = RecoveryRules.firstProducerIdSinceRecovery(before) + RecoveryRules.GAP;
         version += RecoveryRules.GAP;

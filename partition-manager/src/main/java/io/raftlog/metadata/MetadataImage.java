@@ -110,7 +110,7 @@ public final class MetadataImage {
         return topic(topic).filter(known -> known.hasPartition(partition)).map(known -> known.partitionId(partition));
     }
 
-    /** The partition as {@code topic/number}, with the topic's id if its name is unknown. */
+    /** Formats the partition as {@code topic/number}. Uses the topic's id if the topic's name is unknown. */
     public String nameOf(PartitionId partition) {
         return topic(partition.topicId())
                 .map(topic -> topic.name() + "/" + partition.partition())

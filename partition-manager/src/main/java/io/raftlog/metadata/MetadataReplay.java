@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * Computes the metadata that a replica would have if its whole Raft log were committed. A recovery needs this, because
- * a node that restarts without a majority applies no entries. That node has only its snapshot, if any.
+ * a node that restarts without a majority applies no entries, and so knows only the metadata in its snapshot.
  */
 public final class MetadataReplay {
 

@@ -36,7 +36,7 @@ final class MetadataSeed implements Closeable {
                 () -> Long.MAX_VALUE,
                 download -> DaemonThreads.start("raftlog-metadata-seed", download),
                 MetadataSeed::check);
-        // A crash may have left a seed behind. A snapshot is always downloaded whole, so it cannot be reused.
+        // A crash may have left a seed behind. Discard that seed, because the download of a snapshot cannot be resumed.
         seeding.discard();
     }
 

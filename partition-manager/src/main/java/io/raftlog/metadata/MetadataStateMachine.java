@@ -112,7 +112,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     @Override
     public synchronized ByteBuffer apply(EntryPosition position, ByteBuffer command) {
         if (isApplied(position)) {
-            // The entry was in flight while a snapshot that includes it was installed.
+            // Skip the entry: a snapshot that already includes it was installed while the entry was in flight.
             return ByteBuffer.allocate(0);
         }
         long before = state.image().version();
@@ -122,7 +122,8 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         if (changed) {
             images.publish(state.image());
         }
-        // Publish on image changes too: deleting a topic can complete transactions that producers are waiting for.
+        // Also publish the transactions when the image has changed, because deleting a topic can complete transactions
+        // that producers are waiting for.
         if (changed || reply instanceof MetadataReply.Transactions) {
             images.publish(state.transactions());
             RaftGroupHandle members = group;

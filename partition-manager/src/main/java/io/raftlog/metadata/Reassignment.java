@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A change of a partition's replicas that is in progress. If several replicas move, they do so one at a time.
+ * An ongoing change of a partition's replicas. If several replicas move, they do so one at a time.
  *
  * <pre>
  * a move, from outgoing to incoming:      QUEUED → ADDING → done, or again for the next replica
@@ -46,11 +46,17 @@ public record Reassignment(
         REMOVING,
         /** The replica is no longer in the group; its node deletes the files. */
         WIPING,
-        /** The group has lost its majority. The only target node takes it over with the entries that it has. */
+        /**
+         * The group has lost its majority. The single target node takes the group over, with the entries of its own
+         * replica.
+         */
         RECOVERING,
-        /** The group has no usable replica left. The only target node creates it again, empty. */
+        /** The group has no usable replica left. The single target node recreates the group without entries. */
         RECREATING,
-        /** The group has a majority. Its leader makes the target nodes the voters, which drops the lost ones. */
+        /**
+         * The group still has a majority. Its leader reduces the voters to the target nodes, which removes the lost
+         * nodes.
+         */
         SHRINKING
     }
 
@@ -74,7 +80,10 @@ public record Reassignment(
         return phase == Phase.RECOVERING || phase == Phase.RECREATING;
     }
 
-    /** Returns the replicas after the incoming node has replaced the outgoing one, or was added if there is none. */
+    /**
+     * Returns the replicas with the incoming node in place of the outgoing one. If there is no outgoing node, the
+     * incoming node is added.
+     */
     public List<Integer> appliedTo(List<Integer> replicas) {
         return outgoing == NO_NODE
                 ? Stream.concat(replicas.stream(), Stream.of(incoming)).toList()

@@ -84,7 +84,10 @@ final class RebalancePlan {
                 .toList();
     }
 
-    /** Moves one replica from the node with the most to the node with the fewest, where possible. */
+    /**
+     * Moves one replica to a node with at least two fewer replicas, trying the fullest and emptiest nodes first.
+     * Returns whether a replica was moved.
+     */
     private boolean evenOutReplicas(List<PartitionId> movable) {
         for (int from : by(this::replicasOn, true)) {
             for (int to : by(this::replicasOn, false)) {

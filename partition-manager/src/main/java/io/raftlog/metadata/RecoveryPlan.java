@@ -40,8 +40,8 @@ import java.util.stream.Stream;
 public final class RecoveryPlan {
 
     /**
-     * A recovery raises terms by more than this. The lost nodes are assumed to hold fewer elections than this on their
-     * own, so that their terms stay lower.
+     * A recovery raises Raft terms by more than this gap. The lost nodes may still hold elections among themselves, but
+     * are assumed never to hold enough to reach the new terms.
      */
     public static final long TERM_GAP = 1_000_000;
 
@@ -54,8 +54,8 @@ public final class RecoveryPlan {
      * A partition that continues without a quorum.
      *
      * @param winner the node whose replica is kept, or that gets an empty one
-     * @param highWatermark acknowledged records from there on may be lost, even below {@code endOffset}, because a
-     *     later leader may have overwritten the winner's uncommitted entries (Raft §5.3)
+     * @param highWatermark acknowledged records at or above this offset may be lost. That includes offsets below
+     *     {@code endOffset}, because a later leader may have overwritten the winner's uncommitted entries (Raft §5.3)
      * @param endOffset the offset after the last record that is kept
      * @param empty whether no usable replica is left
      */
@@ -63,7 +63,7 @@ public final class RecoveryPlan {
 
     private final MetadataImage image;
 
-    /** The nodes that have responded with the data directory that they have registered. */
+    /** The nodes that have responded to the survey and still have their registered data directory. */
     private final NavigableMap<Integer, NodeSurvey> survivors = new TreeMap<>();
 
     private final SortedSet<Integer> lost;
@@ -149,8 +149,8 @@ public final class RecoveryPlan {
                 highest = Math.max(highest, replica.getTerm());
             }
         }
-        // The winner of an interrupted recovery may return in the prepared generation. The new generation must be equal
-        // or higher, or that node would fence the survivors.
+        // An earlier, interrupted recovery may have prepared a generation, and its winner may come back with that
+        // generation. The new generation must be at least as high, or that node would fence the survivors.
         long prepared = survivors.values().stream()
                 .mapToLong(NodeSurvey::getPreparedGeneration)
                 .max()
@@ -164,8 +164,8 @@ public final class RecoveryPlan {
     }
 
     /**
-     * Whether a recovery may lie between two terms of a group. Every recovery continues at a multiple of
-     * {@link #TERM_GAP}.
+     * Whether a recovery may have happened between two terms of a group. After a recovery, a group always continues in
+     * a term that is a multiple of {@link #TERM_GAP}.
      */
     public static boolean isBetween(long earlierTerm, long laterTerm) {
         return earlierTerm / TERM_GAP < laterTerm / TERM_GAP;
@@ -192,8 +192,8 @@ public final class RecoveryPlan {
                         .thenComparingInt(replica -> -rank(assigned, replica.getKey())));
         Optional<Reassignment> inProgress = image.membership().reassignment(id);
 
-        // Ratis ignores the votes of empty replicas once a group has entries. They count only if no replica has
-        // entries, or if the newest replica is the leader, which will replicate to them.
+        // Ratis ignores the votes of empty replicas once a group has entries. Empty replicas therefore count towards a
+        // quorum only if no replica has entries, or if the newest replica is the leader and will replicate to them.
         boolean blankVotes =
                 newest.map(replica -> replica.getValue().getLeader()).orElse(true);
         Predicate<Integer> votes = nodeId -> usable.containsKey(nodeId) || (blankVotes && isBlank(id, nodeId));
@@ -212,7 +212,8 @@ public final class RecoveryPlan {
                         voters,
                         inProgress.map(step -> List.of(step.incoming())).orElse(List.of()))
                 .anyMatch(nodeIds -> !Collections.disjoint(nodeIds, lost));
-        // Lost metadata entries may have moved replicas, so the group's Raft configuration overrides the assignment.
+        // If metadata entries are lost, the assignment may miss replica moves. The group's Raft configuration then
+        // overrides the assignment.
         boolean mayHaveMoved = metadataLost
                 && (inProgress.isPresent()
                         || !Set.copyOf(voters).equals(Set.copyOf(assigned))
@@ -246,7 +247,8 @@ public final class RecoveryPlan {
 
     private void addStep(PartitionId id, List<Integer> target, Phase phase) {
         remaining(id, ReplicaSurvey::getClosed).keySet().forEach(nodeId -> closed.put(nodeId, image.nameOf(id)));
-        // A node that is assigned, or is the target of a move, may open its replica after the survey.
+        // Besides the nodes that hold a replica, include assigned nodes and the targets of moves. They may open a
+        // replica after the survey.
         SortedSet<Integer> obsolete = new TreeSet<>(held(id).keySet());
         image.topic(id.topicId())
                 .ifPresent(topic ->
@@ -257,7 +259,7 @@ public final class RecoveryPlan {
                 id, target, Reassignment.NO_NODE, Reassignment.NO_NODE, phase, term, List.copyOf(obsolete)));
     }
 
-    /** The replicas of a partition on the survivors, usable or not. */
+    /** The partition's replicas on the surviving nodes, usable or not. */
     private SortedMap<Integer, ReplicaSurvey> held(PartitionId id) {
         return replicas.getOrDefault(id, Collections.emptySortedMap());
     }
@@ -277,7 +279,7 @@ public final class RecoveryPlan {
                         .isPresent();
     }
 
-    /** Whether a survivor's replica is new, so that it has lost nothing although it is empty. */
+    /** Whether a surviving node's replica is empty because it is new, and not because it has lost data. */
     private boolean isBlank(PartitionId id, int nodeId) {
         return survivors.containsKey(nodeId)
                 && image.membership()
@@ -288,13 +290,15 @@ public final class RecoveryPlan {
                         .getQuarantined();
     }
 
-    /** Orders nodes as the assignment does, and all others after them by id. */
+    /**
+     * Returns a node's sort key: assigned nodes come first, in assignment order, and the remaining nodes follow by id.
+     */
     private static int rank(List<Integer> assigned, int nodeId) {
         return assigned.contains(nodeId) ? assigned.indexOf(nodeId) - assigned.size() : nodeId;
     }
 
     /**
-     * Returns why the plan must not be applied or shown.
+     * Returns a refusal if the plan must not be applied or shown.
      *
      * @param shownId the {@link #id} of the plan that the operator has seen; may be empty unless {@code apply} is set
      */
@@ -372,7 +376,7 @@ public final class RecoveryPlan {
         return Commands.recover(recover.addAllStrays(strays()).build());
     }
 
-    /** The replicas of partitions that the metadata does not know, because their creation is lost. */
+    /** The replicas of partitions that are missing from the metadata, because the entry that created them is lost. */
     private List<ReplicaOfNode> strays() {
         return replicas.entrySet().stream()
                 .filter(partition -> metadataLost
@@ -384,8 +388,8 @@ public final class RecoveryPlan {
     }
 
     /**
-     * The replicas that the cluster cannot use, although they may hold records that it lacks: the damaged replicas of
-     * partitions without a quorum, and those of unknown partitions. Their nodes keep the files.
+     * The replicas that the cluster cannot use: damaged replicas of partitions without a quorum, and replicas of
+     * unknown partitions. Their nodes keep the files, which may hold records that the cluster lacks.
      */
     public List<ReplicaOfNode> abandoned() {
         return List.copyOf(abandoned);
@@ -415,8 +419,9 @@ public final class RecoveryPlan {
     }
 
     /**
-     * Identifies the cluster after this recovery. The high half is the new term, so later generations are higher. The
-     * low half is a hash of the survivors, so two separate recoveries of one cluster never share a generation.
+     * Returns the generation, which identifies the cluster after this recovery. Its high half is the new term, so later
+     * generations are higher. The low half is a hash of the survivors, so two separate recoveries of one cluster never
+     * share a generation.
      */
     public long generation() {
         return generationOf(term);
@@ -430,7 +435,7 @@ public final class RecoveryPlan {
         return newTerm << Integer.SIZE | Integer.toUnsignedLong(hash);
     }
 
-    /** The term in which the recovery that began this generation took over its groups. */
+    /** Returns the Raft term in which the groups continued after the recovery that began this generation. */
     public static long termOf(long generation) {
         return generation >>> Integer.SIZE;
     }

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Applies a {@link RecoveryPlan}: removes the lost nodes, and starts the steps of the partitions.
+ * Applies a {@link RecoveryPlan}: removes the lost nodes, and starts the recovery step of each affected partition.
  *
  * <p>An instance handles a single command.
  */
@@ -29,7 +29,10 @@ public final class RecoveryRules {
         this.draft = draft;
     }
 
-    /** Returns the lowest producer id that was allocated after the latest recovery of the metadata; 0 if none. */
+    /**
+     * Returns the producer id at which allocation continued after the latest recovery of the metadata; 0 if there was
+     * no recovery.
+     */
     public static long firstProducerIdSinceRecovery(MetadataImage image) {
         return image.nextProducerId() / GAP * GAP;
     }
@@ -38,7 +41,8 @@ public final class RecoveryRules {
         List<Reassignment> steps = steps(command);
         boolean applicable = command.getVersion() == draft.before().version() && isConsistent(command, steps);
         if (command.getMetadataLost()) {
-            // The takeover that appended this command has already happened, so skip even if the plan does not apply.
+            // Skip the ids and versions of lost entries even if the plan is rejected, because the metadata group has
+            // already been taken over.
             draft.skipLostEntries();
         } else if (!applicable) {
             return draft.refused(new Refusal(

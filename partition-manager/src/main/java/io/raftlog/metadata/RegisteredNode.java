@@ -12,7 +12,8 @@ import java.util.UUID;
  * @param clientAddress where clients reach it
  * @param raftAddress where the other nodes reach it
  * @param maxReplicas how many replicas it can hold, as reported at its last start; 0 if unknown
- * @param replicaLimit the process limit that determines {@code maxReplicas}, and how to raise it; empty if unknown
+ * @param replicaLimit a text that names the process limit behind {@code maxReplicas} and says how to raise that limit;
+ *     empty if unknown
  */
 public record RegisteredNode(
         int nodeId,

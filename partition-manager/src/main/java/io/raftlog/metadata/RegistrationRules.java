@@ -7,7 +7,8 @@ import io.raftlog.protocol.Refusal;
 import java.util.List;
 
 /**
- * Applies the registration of a node, which may be new, restarted, previously removed, or have a new data directory.
+ * Applies the registration of a node, which may be new, restarted or previously removed, or may have a new data
+ * directory.
  *
  * <p>An instance handles a single command.
  */
@@ -72,7 +73,7 @@ final class RegistrationRules {
             return draft.done();
         }
         draft.register(node);
-        // Replicas that could not leave a draining node may now move to the new one.
+        // Replicas that were stuck on a draining node may now move to the newly registered node.
         return moves.settled();
     }
 

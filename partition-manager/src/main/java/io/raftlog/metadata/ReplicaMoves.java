@@ -125,7 +125,7 @@ final class ReplicaMoves {
         }
     }
 
-    /** Queues one more replica for each partition that a recovery has left with fewer than its replication factor. */
+    /** Queues one more replica for each partition that is below its replication factor after a recovery. */
     private void replenish() {
         RebalancePlan plan = null;
         for (RegisteredTopic topic : draft.topics()) {
@@ -134,7 +134,8 @@ final class ReplicaMoves {
                 if (topic.partitions().get(number).replicas().size() < topic.replicationFactor()
                         && draft.membership().reassignment(partition).isEmpty()) {
                     plan = plan == null ? plan() : plan;
-                    // A node must first delete its obsolete replica, whose log may conflict with the recovered one.
+                    // Skip nodes that have not yet deleted their obsolete replica, because its log may conflict with
+                    // the recovered log.
                     plan.withOneMore(partition, nodeId -> !draft.membership().hasLeft(partition, nodeId))
                             .ifPresent(target -> reassign(new Reassignment(
                                     partition,

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 
 /**
  * Assigns the replicas of new partitions to nodes. It picks the nodes with the fewest replicas among those with free
- * capacity, and breaks ties round-robin. Of these, the node with the fewest preferred leaderships becomes the preferred
- * leader.
+ * capacity, and breaks ties round-robin. Among the picked nodes, the one with the fewest preferred leaderships becomes
+ * the preferred leader.
  *
  * <p>Deterministic: the same topics and nodes give the same assignment. An instance is used for a single command.
  */
@@ -98,7 +98,10 @@ final class ReplicaPlacement {
                         .thenComparingInt(node -> node.getValue().chosenAt));
     }
 
-    /** Pads or truncates an even number of assigned nodes to the odd replication factor. */
+    /**
+     * Adds or drops nodes so that a client's assignment matches the replication factor. The factor is always odd, but a
+     * client may assign an even number of nodes.
+     */
     private PartitionAssignment complete(List<Integer> assigned, int replicationFactor) {
         return new PartitionAssignment(Stream.concat(assigned.stream(), byLoad().map(Map.Entry::getKey))
                 .distinct()

@@ -2,7 +2,7 @@ package io.raftlog.metadata;
 
 /**
  * Identifies the client that created a topic, so that nodes can open new replicas in a fair order. The components are
- * hashes: a collision only makes two clients share their turns.
+ * hashes: after a collision, two clients are merely scheduled as one.
  *
  * <p>Immutable.
  *
@@ -17,7 +17,7 @@ public record TopicCreator(int host, int connection) {
         return new TopicCreator((int) (stored >> Integer.SIZE), (int) stored);
     }
 
-    /** The form in commands and snapshots. */
+    /** Encodes the creator as it is stored in commands and snapshots. */
     long toLong() {
         return (long) host << Integer.SIZE | Integer.toUnsignedLong(connection);
     }

@@ -58,9 +58,9 @@ public final class TopicRules {
     }
 
     /**
-     * Rounds the replication factor that a Kafka client requests to an odd number, because an even quorum adds no fault
-     * tolerance. Factors 2 and 4 are rounded up if there are enough nodes. Otherwise, 2 is rounded down to 1 instead of
-     * being refused, because it is the default of many tools.
+     * Rounds the replication factor that a Kafka client requests to an odd number, because an even factor tolerates no
+     * more failures than the odd factor below it. Factors 2 and 4 are rounded up if there are enough nodes. Otherwise,
+     * 2 is rounded down to 1 instead of being refused, because 2 is the default of many tools.
      */
     public static int oddReplicationFactor(int requested, int nodes) {
         if ((requested == 2 || requested == 4) && nodes > requested) {

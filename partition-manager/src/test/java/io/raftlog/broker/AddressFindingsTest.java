@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The findings of node 1 in a simulated cluster of the machines rl1, rl2 and rl3. */
+/** Tests the address problems that node 1 finds in a simulated cluster of the machines rl1, rl2 and rl3. */
 class AddressFindingsTest {
     private static final Fault REFUSED = new Fault(Cause.UNREACHABLE, "Connection refused");
     private static final Fault TIMED_OUT = new Fault(Cause.UNREACHABLE, "Connect timed out");

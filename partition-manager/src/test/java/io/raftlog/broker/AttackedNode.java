@@ -34,7 +34,7 @@ abstract class AttackedNode {
 
     private static final int MAX_LOG_LINES = 20;
     private static final long SPARE_HEAP_BYTES = 64 << 20;
-    /** Thread pools may grow to their limits. */
+    /** The extra threads that do not count as a leak, because thread pools may grow to their limits. */
     private static final int SPARE_THREADS = 24;
 
     private static TestCluster cluster;

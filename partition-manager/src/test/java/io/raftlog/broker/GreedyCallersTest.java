@@ -52,13 +52,16 @@ import org.junit.jupiter.api.Test;
 class GreedyCallersTest extends AttackedNode {
     private static final byte[] PREAMBLE = "RLRAFT\0\2".getBytes(US_ASCII);
 
-    /** More than the socket buffers of both directions hold, so the writer cannot finish before a slow node reacts. */
+    /**
+     * The size of a flood. It exceeds the socket buffers of both sides, so the writer cannot finish before a slow node
+     * reacts.
+     */
     private static final int FLOOD_BYTES = 256 << 20;
 
     private static final int MANY_STREAMS = 1_500;
     /**
-     * Less than the node's flow-control window for a stream, but more than half of it, which is the point at which the
-     * node sends a window update.
+     * The bytes that a stalled caller sends. They fit into the stream's flow-control window but exceed half of it, so
+     * the node would send a window update if it read them.
      */
     private static final int UNREAD_BYTES = 900_000;
     /** The HTTP/2 error code REFUSED_STREAM. */

@@ -85,7 +85,7 @@ class HostileCallersTest extends AttackedNode {
         }
     }
 
-    /** In the Raft log this command would halt every node, also after a restart. */
+    /** If this command reached the Raft log, it would halt every node, even after a restart. */
     @Test
     void aForwardedCommandThatCannotBeAppliedIsRejected() throws Exception {
         byte propose = 6;
@@ -109,7 +109,7 @@ class HostileCallersTest extends AttackedNode {
         }
     }
 
-    /** This order would fence all other nodes of a healthy cluster. */
+    /** If the node obeyed the forged recovery order, it would fence all other nodes of a healthy cluster. */
     @Test
     void aRecoveryOrderThatNoNodeHasIssuedIsRefused() throws Exception {
         byte call = 7;

@@ -122,7 +122,8 @@ class HostileKafkaClientsTest extends AttackedNode {
                                 .errorCounts())
                         .containsOnlyKeys(Errors.NONE);
             }
-            // A node ignores the bytes after the body. Its read timeout is twice as long as this client's.
+            // Send a large request; the node ignores the padding. Only eviction can make room in time, because the
+            // node's read timeout for the stalled clients is twice this client's timeout.
             used.send(ApiKeys.API_VERSIONS, (short) 0, 7, new byte[8 << 20]);
             assertThat(used.receive(ApiKeys.API_VERSIONS, (short) 0, 7).errorCounts())
                     .containsOnlyKeys(Errors.NONE);

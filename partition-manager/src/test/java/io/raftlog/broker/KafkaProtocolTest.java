@@ -143,7 +143,10 @@ class KafkaProtocolTest {
         }
     }
 
-    /** The fetch waits for records that are never written. The metadata request could complete immediately. */
+    /**
+     * The fetch waits for records that are never written. The metadata request behind it could complete immediately,
+     * but must be answered second.
+     */
     @Test
     void responsesKeepTheOrderOfTheRequests() throws Exception {
         short fetch = 12;

@@ -224,7 +224,10 @@ class KafkaTransactionErrorsTest {
         }
     }
 
-    /** kafkajs does not reset its sequence number, and fails permanently after any error that it does not retry. */
+    /**
+     * When a topic is recreated, kafkajs continues with its old sequence number. A non-retriable error would stop that
+     * producer for good.
+     */
     @Test
     void aProducerContinuesInARecreatedTopic() throws Exception {
         String topic = create("again");
@@ -318,7 +321,7 @@ class KafkaTransactionErrorsTest {
             sequence = 0;
         }
 
-        /** Adds the partition to the transaction. In V2 the partition leader does that. */
+        /** Adds the partition to the transaction. Does nothing in protocol V2, where the partition leader adds it. */
         void add() throws IOException {
             if (protocol == Protocol.V1) {
                 var topics = new AddPartitionsToTxnTopicCollection();

@@ -231,7 +231,10 @@ class LostMajorityTest {
         }
     }
 
-    /** A failed write stops a node at a step. Putting its file {@code generation} back undoes its last step. */
+    /**
+     * The test interrupts a node's recovery by making a write fail. It makes a node repeat a step by restoring the
+     * node's earlier {@code generation} file.
+     */
     @LongRunning("restarts two survivors at each step")
     @Test
     void aRecoveryCompletesAlthoughItsNodesStopAtEveryStep() throws Exception {
@@ -243,7 +246,7 @@ class LostMajorityTest {
             awaitEnd(nodes, 1, id, 1);
             awaitEnd(nodes, 1, damaged, 1);
             nodes.close();
-            // Node 2 is a survivor that cannot win anything.
+            // Damage node 2, so that the recovery cannot choose any of its replicas as the source.
             nodes.files(2).loseVotes(TestCluster.METADATA_GROUP);
             nodes.files(2).loseVotes(NodeFiles.groupOf(id));
             nodes.files(2).loseReplica(NodeFiles.groupOf(damaged));
@@ -252,7 +255,7 @@ class LostMajorityTest {
             nodes.launch(2);
             RecoverResponse plan = eventually().until(() -> plan(nodes, 2), response -> !response.hasError());
 
-            // The coordinator stops after it has prepared node 2, and before the winner has its order.
+            // Interrupt the recovery after node 2 is prepared, but before node 1 has stored its recovery order.
             Closeable obstacle = nodes.files(1).blockWrites("generation");
             assertThat(apply(nodes, 2, plan.getPlanId()).getError().getCode())
                     .isEqualTo(ErrorCode.METADATA_UNAVAILABLE.id());
@@ -261,7 +264,7 @@ class LostMajorityTest {
             nodes.launch(1);
             nodes.launch(2);
 
-            // The winner stops within its takeover, and the other survivor before it learns that the recovery has
+            // Node 1 stops while it takes over the metadata group. Node 2 stops before it learns that the recovery has
             // begun.
             String metadataLog = "raft/" + TestCluster.METADATA_GROUP + "/current/";
             obstacle = nodes.files(1).blockWrites(metadataLog + "raft-meta.conf");
@@ -277,7 +280,7 @@ class LostMajorityTest {
             generation(nodes, 2).begin();
             executeOrderTwice(nodes, 2);
 
-            // The winner stops before or while it takes the partitions over.
+            // Node 1 stops before or while it takes over the partitions.
             nodes.launch(1);
             eventually().until(() -> nodes.status(1).getMetadataLeaderId() == 1);
             nodes.stop(1);
@@ -291,7 +294,10 @@ class LostMajorityTest {
         }
     }
 
-    /** Lets a stopped node execute the order that has begun, as if it crashed once before it had recorded the end. */
+    /**
+     * Makes a stopped node execute its unfinished recovery order twice, as if it had crashed just before recording the
+     * completion.
+     */
     private static void executeOrderTwice(TestCluster nodes, int nodeId) throws Exception {
         Path file = nodes.files(nodeId).root().resolve("generation");
         byte[] begun = Files.readAllBytes(file);
@@ -332,7 +338,8 @@ class LostMajorityTest {
                 assertThat(KafkaAccess.read(consumer, 2)).hasSize(2);
                 awaitEnd(nodes, 1, id, 2);
                 nodes.stop(1);
-                // Node 1 keeps the partition as it is now, but learns that this and another transaction are complete.
+                // Save node 1's replica, to restore it later. Node 1's metadata will then show two more complete
+                // transactions than its replica does.
                 nodes.files(1).setAside(NodeFiles.groupOf(id));
                 transactional.commitTransaction();
                 transactional.beginTransaction();
@@ -398,7 +405,10 @@ class LostMajorityTest {
         return plan;
     }
 
-    /** Starts lost nodes together, so that they are a majority of their groups as they know them. */
+    /**
+     * Asserts that the lost nodes are fenced when they return. Starts them together, so that they could form a quorum
+     * of their old Raft configurations.
+     */
     private static void assertFenced(TestCluster nodes, Integer... lost) throws Exception {
         List<Node> returned = new ArrayList<>();
         for (int nodeId : lost) {

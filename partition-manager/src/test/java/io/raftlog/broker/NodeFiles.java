@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /** The files of a node in a test cluster, and ways to damage them. */
 record NodeFiles(Path root) {
-    /** A position in the first record: it is just after the header of the first batch, which has 61 bytes. */
+    /** A byte position inside a segment's first record, which follows the 61-byte batch header. */
     private static final long IN_FIRST_RECORD = 66;
 
     private static final Pattern FIRST_ENTRY = Pattern.compile("log_(?:inprogress_)?(\\d+).*");
@@ -52,7 +52,10 @@ record NodeFiles(Path root) {
         delete(raft(group));
     }
 
-    /** Makes each replacement of a file fail, by blocking its temporary name, until the result is closed. */
+    /**
+     * Makes atomic writes of the file fail until the returned handle is closed, by occupying the path of its temporary
+     * file.
+     */
     Closeable blockWrites(String file) throws IOException {
         Path obstacle = root.resolve(file + ".tmp");
         Files.createDirectories(obstacle.resolve("not-empty"));

@@ -139,7 +139,7 @@ class RebuiltReplicasTest {
         nodes.stop(BROKEN);
         nodes.files(BROKEN).loseCheckpoint(group);
 
-        // The metadata group has a quorum, the partition does not.
+        // With this node running, the metadata group has a quorum, but the partition does not.
         nodes.startNode(BROKEN);
         eventually()
                 .untilAsserted(() -> assertThat(nodes.status(BROKEN).getNoticesList())
@@ -176,7 +176,7 @@ class RebuiltReplicasTest {
     }
 
     private void assertVotesAndHasAllRecords() throws Exception {
-        // With one of the other nodes stopped, nothing is committed without the rebuilt replica.
+        // Stop another node, so that every commit needs the rebuilt replica.
         nodes.stop(1);
         produce(1);
         assertThat(nodes.readAll(orders)).containsExactlyElementsOf(acknowledged);

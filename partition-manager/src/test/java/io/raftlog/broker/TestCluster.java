@@ -189,9 +189,9 @@ final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until requests succeed without retries. This means that all running nodes are ready and agree on the
-     * metadata, leaders and brokers, that no replica is moving, and that each partition is led by its preferred leader
-     * if that node is running. Every Raft group must have a quorum.
+     * Waits until requests succeed without retries. All running nodes are then ready, and agree on the metadata,
+     * leaders and brokers. No replica is moving, and each partition is led by its preferred leader if that node is
+     * running. Every Raft group must have a quorum.
      */
     void awaitStable() {
         eventually().untilAsserted(() -> {

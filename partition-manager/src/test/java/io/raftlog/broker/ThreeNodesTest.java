@@ -138,7 +138,8 @@ class ThreeNodesTest {
                 .deleteTopic(DeleteTopicRequest.newBuilder().setName("deleted").build());
 
         assertThat(deleted.hasError()).isFalse();
-        // The ids of topic and partitions differ only in the last 32 bits.
+        // Match the topic's partitions by prefix: a partition's id differs from its topic's id only in the last 32
+        // bits.
         String prefix = ByteStrings.uuid(id).toString().substring(0, 28);
         eventually().untilAsserted(() -> {
             for (int nodeId : nodes.runningIds()) {

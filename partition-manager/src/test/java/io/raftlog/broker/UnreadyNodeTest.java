@@ -34,7 +34,7 @@ class UnreadyNodeTest {
     void itDoesNotBecomeALeaderUntilItIsReady() throws Exception {
         try (TestCluster nodes = new TestCluster(folder, 3).start();
                 var observers = new PeerPorts(folder)) {
-            // Only a node of the cluster gets heartbeats.
+            // Pose as node 1, because node 3 sends its heartbeats only to nodes of the cluster.
             PeerPort port = observers.start(1);
             port.addNode(new RaftMember(3, new NodeAddress("127.0.0.1", nodes.raftPort(3))));
             ByteString orders = nodes.createStable("orders", 3, Map.of());
@@ -45,7 +45,7 @@ class UnreadyNodeTest {
             nodes.stop(3);
             nodes.files(3).loseVotes(TestCluster.METADATA_GROUP);
 
-            // The metadata group has no quorum, so the node cannot be added again.
+            // Node 3 has lost its metadata votes, and cannot rejoin the metadata group while that group has no quorum.
             Node unready = nodes.launch(3);
 
             nodes.append(preferring, "b");

@@ -73,7 +73,10 @@ class ArbitraryCommandsProperties {
     private LatestMetadata images = new LatestMetadata();
     private MetadataStateMachine machine = start();
 
-    /** A follower calls only {@code validate}, so that must suffice for applying and for snapshots. */
+    /**
+     * A follower checks a command only with {@code validate}, so every command that passes must be safe to apply and to
+     * snapshot.
+     */
     @Property(tries = 60)
     void whatPassesValidationIsAppliedAndSurvivesASnapshot(@ForAll long seed) throws Exception {
         images = new LatestMetadata();
@@ -196,7 +199,7 @@ class ArbitraryCommandsProperties {
     private static Command command(Random random) {
         Command.Builder command = ((Command) fill(Command.newBuilder(), random)).toBuilder();
         if (command.hasChangeTransactions()) {
-            // Most of these commands would otherwise be duplicates.
+            // Use a new sender each time. Otherwise most of these commands would be dropped as duplicates.
             command.getChangeTransactionsBuilder()
                     .setSender(random.nextLong())
                     .setNumber(1)

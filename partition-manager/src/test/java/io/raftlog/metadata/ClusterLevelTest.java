@@ -55,7 +55,8 @@ class ClusterLevelTest {
 
         assertThat(formatOf(barrier, 1)).isEqualTo(2);
         assertThat(formatOf(barrier, Format.NEWEST_LEVEL)).isEqualTo(2);
-        // A command of the next level is marked with that level's format, because the next version may change anything.
+        // At the next cluster level, even this old command is marked with that level's format, because the next version
+        // may change any command.
         int next = Format.NEWEST_LEVEL + 1;
         assertThat(formatOf(barrier, next)).isEqualTo(Format.METADATA_COMMAND.at(next));
         assertThat(formatOf(Commands.changeTransactions(1, 1, 0, List.of()), 2))

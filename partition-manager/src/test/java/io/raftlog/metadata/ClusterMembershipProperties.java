@@ -257,7 +257,7 @@ class ClusterMembershipProperties {
         if (!MetadataFixture.isRefused(world.metadata.apply(command))) {
             MetadataImage first = world.image();
             MetadataReply again = world.metadata.apply(command);
-            // If a cancelled move leaves a replica on a draining node, another move of it starts at once.
+            // If a cancelled move leaves a replica on a draining node, a new move of that replica starts at once.
             if (!command.getMembership().hasCancelMove()) {
                 assertThat(MetadataFixture.isRefused(again)).isFalse();
             }

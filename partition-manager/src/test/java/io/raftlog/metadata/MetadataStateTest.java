@@ -268,7 +268,7 @@ class MetadataStateTest {
 
     @Test
     void theTombstoneOfTheEarliestDeletionIsDroppedAtTheLimitAlsoAfterASnapshot() {
-        // The ids descend, so that their own order cannot pass for the order of deletion.
+        // Use descending ids, so that the test fails if the code sorts by id instead of by deletion time.
         List<UUID> deleted = IntStream.range(0, MetadataDraft.MAX_DELETED_TOPICS)
                 .mapToObj(i -> MetadataFixture.topicId(1_000_000 - i))
                 .toList();

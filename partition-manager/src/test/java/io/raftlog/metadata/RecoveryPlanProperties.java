@@ -38,7 +38,7 @@ class RecoveryPlanProperties {
 
     private static final List<Integer> NODES = List.of(1, 2, 3, 4, 5);
 
-    /** A cluster with moves in progress and an open transaction, after the loss. */
+    /** A cluster with moves in progress and an open transaction, after it has lost nodes and replicas. */
     private static final class World {
         final MetadataFixture metadata = new MetadataFixture().nodes(NODES.size());
         final Random random;
@@ -48,7 +48,7 @@ class RecoveryPlanProperties {
         /** The voters of each partition's Raft group. A move may have changed them without the metadata knowing. */
         final Map<PartitionId, List<Integer>> voters = new HashMap<>();
 
-        /** The replicas that are left and intact. */
+        /** The replicas that have survived undamaged. */
         final Map<PartitionId, Map<Integer, ReplicaSurvey>> intact = new HashMap<>();
 
         final PartitionId inTransaction;
@@ -440,7 +440,8 @@ class RecoveryPlanProperties {
             assertThat(RecoveryRules.firstProducerIdSinceRecovery(world.image()))
                     .isEqualTo(world.image().nextProducerId());
             world.transact(TransactionChanges.finished("tx", 1, Set.of(world.inTransaction), false));
-            // The lost entries may have given any epoch of producer 17 to somebody.
+            // The transactional id gets a new producer id, because the lost entries may have handed out any epoch of
+            // its old id, 17.
             assertThat(world.transact(TransactionChanges.begin("tx", 60_000, 99, -1, (short) -1, 0)))
                     .isEqualTo(new TransactionReply.Begun(99, (short) 0));
         }

@@ -3,24 +3,32 @@ package io.raftlog.budget;
 import java.util.Locale;
 
 /**
- * The division of a node's heap. Each share has a size in the smallest supported heap, and a percentage of the heap
- * beyond that. The sizes add up to at most {@link #MIN_HEAP} and the percentages to at most 100, so all shares fit into
- * every heap at once.
+ * The division of a node's heap. Each share gets a base size, plus a percentage of the heap above the supported
+ * minimum. The base sizes add up to at most {@link #MIN_HEAP} and the percentages to at most 100, so all shares fit
+ * into every heap at once.
  *
- * <p>No share depends on the use of another. So nodes with equal heaps have equal limits, and a follower has room for
- * the state that its leader admits. docs/design/budgets.md explains the numbers.
+ * <p>No share depends on how much of another share is in use. So nodes with equal heaps have equal limits, and a
+ * follower has room for the state that its leader admits. docs/design/budgets.md explains the numbers.
  */
 public enum HeapShare {
     /**
-     * Free regions for the garbage collector. The next three shares are used only briefly, so they are usually free as
-     * well.
+     * Heap that is kept free for the garbage collector. The three shares declared below are used only briefly, so they
+     * usually add to this headroom.
      */
     HEADROOM(1, 15),
-    /** The overdraft of {@link #REQUESTS}. */
+    /**
+     * Room for the one request that may exceed the capacity of {@link #REQUESTS} (the overdraft of {@link MemoryPool}).
+     */
     LARGEST_REQUEST(32, 0),
-    /** The overdraft of {@link #PEER_FRAMES}. */
+    /**
+     * Room for the one frame that may exceed the capacity of {@link #PEER_FRAMES} (the overdraft of
+     * {@link MemoryPool}).
+     */
     LARGEST_FRAME(20, 0),
-    /** Per bulk thread: a batch of the maximum size, one uncompressed block, and the rewritten batch. */
+    /**
+     * Working memory of the bulk threads, which process large requests and batches. Each thread needs a batch of the
+     * maximum size, one uncompressed block, and the rewritten batch.
+     */
     BULK_THREADS(48, 5),
     /** Libraries, metrics, the ids of deleted topics, and the Raft log of the metadata. */
     BASE(20, 1),
@@ -34,9 +42,9 @@ public enum HeapShare {
     PEER_CONNECTIONS(6, 1),
     HTTP_CONNECTIONS(1, 0.25),
 
-    /** For each codec thread one uncompressed block. */
+    /** Working memory of the codec threads. Each needs one uncompressed block. */
     CODEC_THREADS(8, 3),
-    /** What recompression adds to the batches in flight. */
+    /** The bytes by which in-flight batches grow when they are recompressed. */
     RECOMPRESSION(2, 1),
     /** The records that leaders keep for slow followers. */
     UNREPLICATED(8, 2),
@@ -62,7 +70,9 @@ public enum HeapShare {
     CONFIGS(2, 0.5),
     FETCH_SESSIONS(2, 1);
 
-    /** The smallest supported heap, in bytes. In a smaller one the shares shrink, but the largest requests do not. */
+    /**
+     * The smallest supported heap, in bytes. In a smaller heap the shares shrink, so the largest requests may not fit.
+     */
     public static final long MIN_HEAP = 384L << 20;
 
     private final long minBytes;
@@ -85,7 +95,7 @@ public enum HeapShare {
                 : minBytes + (long) ((double) (heap - MIN_HEAP) * percentBeyond / 100);
     }
 
-    /** The name in the metrics. */
+    /** The name of this share in the metrics. */
     public String label() {
         return name().toLowerCase(Locale.ROOT);
     }

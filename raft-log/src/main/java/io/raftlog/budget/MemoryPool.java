@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *   <li><b>Reserve.</b> The last eighth of the capacity is for small leases, and for owners that hold little.
  *   <li><b>Overdraft.</b> One lease at a time, the one that has waited longest, is granted outside the capacity. So
  *       partial requests cannot deadlock, and large ones cannot starve.
- *   <li><b>Eviction.</b> While others wait or are refused, stalled leases are evicted.
+ *   <li><b>Eviction.</b> While other leases wait or are refused, stalled leases are evicted.
  * </ul>
  *
  * <p>Thread-safe. Callbacks run outside the lock, on any thread, and must not block.
@@ -38,8 +38,9 @@ public final class MemoryPool {
     private static final long CHECK_INTERVAL_MS = 250;
 
     /**
-     * A lease is stalled if more than this many checks pass before it transfers a tenth of its size. Checks are counted
-     * instead of time, so that a pause of this process does not make its callers look stalled.
+     * A lease is stalled if more than this many checks pass before it transfers a tenth of its size. The pool counts
+     * its periodic checks instead of measuring time, so that a pause of this process does not make its callers look
+     * stalled.
      */
     static final int STALL_CHECKS = 4;
 
@@ -76,7 +77,10 @@ public final class MemoryPool {
     private long usedBytes;
     private long evictions;
     private long refusals;
-    /** The number of checks that remain if nobody waits. A check is scheduled whenever this is positive. */
+    /**
+     * How many more checks for stalled leases will run once no lease is waiting. A check is scheduled whenever this is
+     * positive.
+     */
     private int remainingChecks;
 
     private volatile boolean scarce;
@@ -111,8 +115,8 @@ public final class MemoryPool {
     }
 
     /**
-     * @param paused whether the node's back-pressure keeps the caller from making progress; the lease is then not
-     *     stalled. Called under the pool's lock
+     * @param paused whether the node's own back-pressure is blocking the caller, in which case the lease does not count
+     *     as stalled. Called under the pool's lock
      */
     public Lease lease(Object owner, Runnable onEviction, BooleanSupplier paused) {
         return new Lease(owner, onEviction, paused);
@@ -136,7 +140,7 @@ public final class MemoryPool {
         return scarce;
     }
 
-    /** Returns whether pinned leases held more than a quarter of the capacity at the latest check. */
+    /** Returns whether pinned (non-evictable) leases held more than a quarter of the capacity at the latest check. */
     public boolean isBackedUp() {
         return backedUp;
     }
@@ -145,7 +149,7 @@ public final class MemoryPool {
         return new Usage(capacity, usedBytes, waiting.size(), evictions, refusals);
     }
 
-    /** The memory of one request, response or frame. It can be used again after its release. Thread-safe. */
+    /** The memory of one request, response or frame. A lease can be reused after its release. Thread-safe. */
     public final class Lease {
         private final Object owner;
         private final @Nullable Runnable onEviction;
@@ -173,8 +177,8 @@ public final class MemoryPool {
         }
 
         /**
-         * Grows the lease to at least {@code needed} bytes, or waits. While memory is scarce it grows to {@code total}
-         * at once, so that incomplete leases never hold over half of the capacity.
+         * Grows the lease to at least {@code needed} bytes, or waits. While memory is scarce, the lease grows to
+         * {@code total} in one step, so that partly reserved requests never hold more than half of the capacity.
          *
          * @param total the final size of the request
          * @param onResume runs when the wait ends, because the bytes are granted or the lease is released
@@ -200,7 +204,7 @@ public final class MemoryPool {
         }
 
         /**
-         * Adds all {@code more} bytes or none, without waiting. While the usage is at most
+         * Grows the lease by {@code more} bytes or not at all, without waiting. While the usage is at most
          * {@link MemoryPool#maxStalledBytes}, any amount is granted, so that no request starves.
          */
         public boolean tryAcquire(long more) {
@@ -216,8 +220,9 @@ public final class MemoryPool {
         }
 
         /**
-         * Sets the size without waiting, for bytes that are in memory already. Beyond the pool's headroom, the oldest
-         * leases of the largest owner are evicted at once. Has no effect while the lease waits.
+         * Sets the size without waiting, for bytes that are in memory already. If the pool then exceeds its capacity
+         * plus headroom, it evicts the oldest leases of the owner that holds the most. Has no effect while the lease
+         * waits.
          */
         public void resize(long size) {
             if (size != bytes) {
@@ -240,7 +245,7 @@ public final class MemoryPool {
             transferred.addAndGet(transferredBytes);
         }
 
-        /** Exempts the lease from eviction, because closing the connection would not free its memory. */
+        /** Exempts the lease from eviction, for as long as closing the connection would not free the memory. */
         public void pin() {
             pinned = true;
         }
@@ -306,7 +311,9 @@ public final class MemoryPool {
             return ownerBytesAt(bytes);
         }
 
-        /** @param isNext whether it is this lease's turn; if not, it fits only if it may use the reserve */
+        /**
+         * @param isNext whether this lease is next in line. Any other lease fits only if it may use the pool's reserve
+         */
         private boolean fits(long size, boolean isNext) {
             long pooled = pooledBytes() + size - bytes;
             boolean mayUseReserve = size <= SMALL_BYTES || ownerBytesAt(size) <= capacity / 16;
@@ -350,7 +357,10 @@ public final class MemoryPool {
         return usedBytes - (overdraft == null ? 0 : overdraft.bytes);
     }
 
-    /** Stalled leases may keep this much, so that overload alone does not disconnect slow callers. */
+    /**
+     * The total bytes that stalled leases may hold without being evicted. This allowance keeps overload alone from
+     * disconnecting slow callers.
+     */
     private long maxStalledBytes() {
         return capacity / 4;
     }
@@ -411,8 +421,8 @@ public final class MemoryPool {
     }
 
     /**
-     * Starts or extends the checks for stalled leases. They continue for a while even if no lease waits, so that a
-     * caller that {@link Lease#tryAcquire} has refused finds free memory when it retries.
+     * Starts or extends the checks for stalled leases. The checks continue for a while even if no lease waits. A caller
+     * that was refused by {@link Lease#tryAcquire} then finds free memory when it retries.
      */
     private void startChecks() {
         if (remainingChecks == 0) {

@@ -30,32 +30,36 @@ public record NodeBudgets(
     /** The largest frame on the Raft port, in bytes. */
     public static final int MAX_PEER_FRAME_BYTES = 20 << 20;
 
-    /** The heap of a replica without records, in bytes. About 54 KiB were measured. */
+    /** The heap bytes that a replica without records needs. About 54 KiB were measured. */
     public static final long IDLE_REPLICA_BYTES = 56 << 10;
 
-    // The heap of one slot: its objects and buffers, and what it may hold outside the capacity of the memory pools.
+    // The heap bytes that one connection or call needs: its objects and buffers, and any bytes that it may hold outside
+    // the capacity of the memory pools.
     private static final long KAFKA_CONNECTION_BYTES = 6 << 10;
     private static final long GRPC_CONNECTION_BYTES = 20 << 10;
     private static final long GRPC_CALL_BYTES = 4 << 10;
     private static final long PEER_CONNECTION_BYTES = 192 << 10;
     private static final long HTTP_CONNECTION_BYTES = 16 << 10;
 
-    /** Each other node needs three connections, and one for each seed. */
+    /**
+     * The Raft port must fit three connections from every other node, plus one for each seed (replica copy) in
+     * progress.
+     */
     private static final int MIN_PEER_CONNECTIONS = 32;
 
-    /** Each connection of the Raft port has a thread. */
+    /** The connections of the Raft port are capped because each one has a thread. */
     private static final int MAX_PEER_CONNECTIONS = 1_024;
 
     private static final int MIN_CONNECTIONS = 8;
     private static final int MAX_HTTP_CONNECTIONS = 1_024;
 
     /**
-     * The settings that override the sizes.
+     * The settings that override the default sizes of the pools.
      *
      * @param requestBytes the capacity of {@code requests}; 0 to derive it from the heap
      * @param responseBytes the capacity of {@code responses}; 0 to derive it from the heap
-     * @param maxConnections the limit of each of the two client ports; 0 to derive it from the heap. The file
-     *     descriptors limit it in any case
+     * @param maxConnections the limit of each of the two client ports; 0 to derive it from the heap. The available file
+     *     descriptors cap this limit in any case
      */
     public record Settings(long requestBytes, long responseBytes, int maxConnections, int maxConnectionsPerIp) {
         public static final Settings DEFAULT = new Settings(0, 0, 0, Integer.MAX_VALUE);

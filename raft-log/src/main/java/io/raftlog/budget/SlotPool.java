@@ -29,13 +29,16 @@ public final class SlotPool {
     private static final Logger LOG = LoggerFactory.getLogger(SlotPool.class);
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** How long a first request may take to arrive, unless the pool is flooded with unused slots. */
+    /**
+     * The grace period in which a new slot may wait for its first request without counting as idle. A flood of unused
+     * slots shortens it.
+     */
     private static final long FIRST_REQUEST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** The owner of the memory of all connections that have never completed a request. */
     private static final Object NEVER_USED = new Object();
 
-    /** A snapshot for metrics. The last two components count since the start. */
+    /** A snapshot for metrics. {@code evicted} and {@code refused} are totals since the start. */
     public record Usage(int limit, int open, long evicted, long refused) {}
 
     /** The number of slots of one address. */
@@ -55,7 +58,7 @@ public final class SlotPool {
     private int closing;
     private long warnedAtNanos;
 
-    /** @param name what the slots are, in the plural, for the log */
+    /** @param name a plural noun that describes the slots in log messages */
     public SlotPool(String name, int limit, int limitPerAddress, LongSupplier nanoTime) {
         this.name = name;
         this.limit = limit;
@@ -64,7 +67,7 @@ public final class SlotPool {
         this.warnedAtNanos = nanoTime.getAsLong() - WARNING_INTERVAL_NANOS;
     }
 
-    /** The place of one connection or call. Thread-safe. */
+    /** One admitted connection or call. Thread-safe. */
     public final class Slot {
         private final InetAddress address;
         private final Count ofAddress;
@@ -86,9 +89,9 @@ public final class SlotPool {
         }
 
         /**
-         * The owner of this connection's leases in a {@link MemoryPool}: its address, once it has completed a request.
-         * All unused connections have one common owner, so a flood of them gets only one share, even from many
-         * addresses.
+         * The owner of this connection's leases in a {@link MemoryPool}. The owner is the connection's address once it
+         * has completed a request. Until then, connections have one common owner, so a flood of unused connections gets
+         * only one fair share, even from many addresses.
          */
         public Object owner() {
             return used ? address : NEVER_USED;
@@ -101,7 +104,7 @@ public final class SlotPool {
             used = true;
         }
 
-        /** Idempotent. */
+        /** Frees the slot. Idempotent. */
         public void release() {
             synchronized (SlotPool.this) {
                 remove();
@@ -118,8 +121,8 @@ public final class SlotPool {
 
         /**
          * An unused slot counts as busy during a grace period for its first request. The period ends when newer unused
-         * slots fill an eighth of the pool. It also ends when the slot is a second old and that many newer slots, used
-         * or not, have been admitted.
+         * slots fill an eighth of the pool. Once the slot is a second old, every slot admitted after it counts towards
+         * that eighth, used or not.
          *
          * @param newerUnused the number of unused slots that were admitted after this one
          */

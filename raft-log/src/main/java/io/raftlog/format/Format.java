@@ -6,8 +6,8 @@ import java.util.Locale;
 /**
  * The formats that nodes store and replicate, with their version at each cluster level.
  *
- * <p>To change a format, raise {@link #LEVELS}, add a version to the format's constant, write the new layout only
- * {@linkplain #at at} that level, and keep reading the old layouts.
+ * <p>To change a format, raise {@link #LEVELS} and add a version to the format's constant. Write the new layout only
+ * {@linkplain #at at} the new level, and keep reading the old layouts.
  */
 public enum Format {
     /** A command in the Raft log of the metadata group, see {@code metadata.proto}. */
@@ -36,8 +36,8 @@ public enum Format {
     }
 
     /**
-     * Returns the newest version that may be written at this cluster level. Each level above {@link #LEVELS} increments
-     * the version by one.
+     * Returns the newest version that may be written at this cluster level. Levels above {@link #LEVELS} exist only in
+     * upgrade tests, and each increments the version by one.
      */
     public int at(int level) {
         return byLevel.get(Math.min(level, byLevel.size()) - 1) + Math.max(0, level - LEVELS);
@@ -56,7 +56,7 @@ public enum Format {
         return level > LEVELS ? at(level) : needed;
     }
 
-    /** The newest format that this version reads. */
+    /** The newest version of the format that this build reads. */
     public int newest() {
         return at(NEWEST_LEVEL);
     }

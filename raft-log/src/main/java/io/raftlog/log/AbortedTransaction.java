@@ -22,7 +22,7 @@ public record AbortedTransaction(long producerId, long firstOffset, long lastOff
         }
     }
 
-    /** The transaction that a batch aborts; empty if it aborts none. */
+    /** Returns the aborted transaction if the batch is an abort marker, and empty otherwise. */
     public static Optional<AbortedTransaction> by(RecordBatch batch) {
         return TransactionMarker.in(batch)
                 .filter(marker -> !marker.committed())

@@ -25,7 +25,7 @@ public final class BatchCursor {
     /** The size of the read buffer when whole batches are read. */
     static final int SCAN_WINDOW_BYTES = 512 * 1024;
 
-    /** The position of the CRC in a batch. It covers all bytes after it. */
+    /** The position of the CRC in a batch. The CRC covers the rest of the batch. */
     private static final int CRC_POSITION = 17;
 
     private final DiskFile file;
@@ -57,8 +57,8 @@ public final class BatchCursor {
     /**
      * Advances to the next batch, and returns false if the limit is reached.
      *
-     * @throws CorruptLogException if the next header is invalid, or its batch crosses the limit or does not follow the
-     *     previous batch; the cursor then stays where it is
+     * @throws CorruptLogException if the next batch has an invalid header, crosses the limit, or does not follow the
+     *     previous batch. The cursor then stays where it is
      */
     public boolean next() throws IOException {
         if (nextPosition == limit) {
@@ -150,7 +150,10 @@ public final class BatchCursor {
         }
     }
 
-    /** Throws if the current batch does not match its CRC. A large batch is streamed, unless it has been read. */
+    /**
+     * Throws if the current batch does not match its CRC. A large batch is checked in chunks, unless it is already in
+     * memory.
+     */
     public void requireCrc() throws IOException {
         boolean streams = header().sizeInBytes() > Math.max(window.capacity(), RecordBatch.DEFAULT_MAX_BYTES);
         if (!(streams ? streamedCrcMatches() : batch().crcMatches())) {
@@ -177,7 +180,10 @@ public final class BatchCursor {
         }
     }
 
-    /** Loads a byte range of the file into the window if necessary, and returns the range's position in the window. */
+    /**
+     * Loads a byte range of the file into the read buffer if necessary, and returns the range's position in that
+     * buffer.
+     */
     private int inWindow(int from, int length) throws IOException {
         if (from < windowPosition || from + length > windowPosition + window.limit()) {
             if (length > window.capacity()) {
@@ -193,7 +199,7 @@ public final class BatchCursor {
         return from - windowPosition;
     }
 
-    /** A {@link CorruptLogException} at the end of the last valid batch. */
+    /** Creates a {@link CorruptLogException} that points to the end of the last valid batch. */
     private CorruptLogException corrupt(String reason) {
         return new CorruptLogException(path, nextPosition, reason);
     }

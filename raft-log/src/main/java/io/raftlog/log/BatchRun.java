@@ -13,8 +13,8 @@ import java.util.List;
 record BatchRun(List<BatchSpan> spans, List<ByteBuffer> bytes, int sizeBytes, long endOffset) {
 
     /**
-     * @throws IllegalArgumentException if the batches do not start at this offset, have gaps, or differ in size from
-     *     the bytes
+     * @throws IllegalArgumentException if the batches do not start at this offset, have gaps, or do not have the same
+     *     total size as {@code bytes}
      */
     static BatchRun following(long offset, List<BatchSpan> spans, List<ByteBuffer> bytes) {
         long end = offset;

@@ -3,7 +3,7 @@ package io.raftlog.log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata of a record batch that the log needs to append and index it without parsing it.
+ * The metadata of a record batch, with which the log can append and index the batch without parsing it.
  *
  * <p>Immutable.
  *
@@ -25,7 +25,7 @@ public record BatchSpan(
         }
     }
 
-    /** A batch that aborts no transaction. */
+    /** Creates the span of a batch that is not an abort marker. */
     public BatchSpan(long baseOffset, long nextOffset, int sizeBytes, long maxTimestamp) {
         this(baseOffset, nextOffset, sizeBytes, maxTimestamp, null);
     }

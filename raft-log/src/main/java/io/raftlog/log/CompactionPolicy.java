@@ -31,7 +31,7 @@ public record CompactionPolicy(long deleteRetentionMs, long minLagMs, long maxLa
         }
     }
 
-    /** This policy without a minimum lag or dirty ratio, so that every cleanable segment is due. */
+    /** Returns a copy of this policy without a minimum lag or dirty ratio, so that every cleanable segment is due. */
     public CompactionPolicy withoutDelay() {
         return new CompactionPolicy(deleteRetentionMs, 0, maxLagMs, 0);
     }

@@ -6,13 +6,13 @@ import java.util.Set;
 import java.util.WeakHashMap;
 
 /**
- * Bounds the heap of the offset and time indexes of all logs of a node. They would otherwise grow with the data, by up
- * to 0.5%. Beyond the limit they are downsampled, and a lookup then scans more batch headers.
+ * Limits the heap used by the offset and time indexes of all logs of a node. Without a limit, the indexes would take up
+ * to 0.5% of the size of the data. Beyond the limit they are downsampled, and a lookup then scans more batch headers.
  *
  * <p>Thread-safe.
  */
 public final class IndexBudget {
-    /** An entry of the offset index, and its entry of the time index. */
+    /** The combined size of one offset index entry and one time index entry. */
     private static final int ENTRY_BYTES = 20;
 
     private final long maxBytes;
@@ -45,12 +45,15 @@ public final class IndexBudget {
         return logs().stream().mapToLong(PartitionLog::sizeBytes).sum();
     }
 
-    /** Returns the index interval, in bytes, at which the indexes for {@code logBytes} take half of the limit. */
+    /**
+     * Returns how many bytes apart index entries must be, so that indexing {@code logBytes} of data uses only half of
+     * the heap limit.
+     */
     long intervalBytes(long logBytes) {
         return 2 * ENTRY_BYTES * logBytes / maxBytes;
     }
 
-    /** Downsamples all indexes if they exceed the limit. It may wait for an index file that is being written. */
+    /** Downsamples all indexes if they exceed the limit. The call may block while an index file is being written. */
     public void enforce() {
         List<Segment> segments =
                 logs().stream().flatMap(log -> log.view().segments().stream()).toList();

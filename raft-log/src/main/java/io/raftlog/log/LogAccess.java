@@ -36,8 +36,8 @@ final class LogAccess {
     }
 
     /**
-     * Runs an action under the write lock, so that only its own calls of {@link #write} can modify the tail of the log.
-     * A failure of the action itself leaves the log usable.
+     * Runs an action under the write lock, so that only the action's own calls of {@link #write} can modify the tail of
+     * the log. A failure of the action itself leaves the log usable.
      */
     void withoutWrites(Work work) throws IOException {
         exclusively(writeLock, work);
@@ -94,7 +94,8 @@ final class LogAccess {
             work.run();
             done = true;
         } finally {
-            // A success must not clear the flag, because a concurrent change under the other lock may have failed.
+            // Only ever set the failure flag. A success must not clear it, because a concurrent change under the other
+            // lock may have failed.
             if (!done) {
                 failed = true;
             }

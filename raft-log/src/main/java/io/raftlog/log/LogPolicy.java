@@ -39,7 +39,7 @@ public record LogPolicy(
 
     /**
      * Returns false for a timestamp far in the future. A segment that begins with such a timestamp is rolled at once,
-     * because it would not reach the maximum age in time.
+     * because its age is measured from that timestamp and would reach the maximum far too late.
      */
     private boolean isPlausible(long timestamp, long nowMs) {
         return retention.map(policy -> policy.isPlausible(timestamp, nowMs)).orElse(true);

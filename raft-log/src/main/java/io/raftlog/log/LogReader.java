@@ -69,7 +69,8 @@ final class LogReader {
             if (!snapshot.mayHaveAbortedFrom(offset)) {
                 return List.of();
             }
-            // Search only up to the end of this read, or a consumer that catches up would take quadratic time.
+            // Search for aborted transactions only up to the end of this read. Otherwise each fetch would scan all
+            // later ones, and catching up would take quadratic time.
             long end = range.segment().offsetAt(range.position() + range.length(), limit, lastStableOffset);
             return snapshot.abortedIn(offset, end);
         });
@@ -198,8 +199,8 @@ final class LogReader {
             TimeSearch.PartialBatch partial = from(
                     snapshot, snapshot.segmentOf(fromOffset), new TimeSearch(0, fromOffset, endOffset)::partialBatch);
             long start = partial.nextOffset();
-            // First try the largest timestamp of the whole log, which is usually in the range. Otherwise use the
-            // timestamp of the range's last batch as a lower bound, so that the time index skips most headers.
+            // First try the largest timestamp of the whole log, which is usually in the range. If it is not, use the
+            // timestamp of the range's last batch as a lower bound, so that the time index can skip most batch headers.
             long largest = largestInHeaders(snapshot, Math.max(0, largestTimestamp()), start, endOffset);
             if (largest < 0) {
                 long last = largestInHeaders(snapshot, 0, Math.max(start, endOffset - 1), endOffset);
@@ -215,7 +216,7 @@ final class LogReader {
     private static long largestInHeaders(LogView snapshot, long atLeast, long fromOffset, long endOffset)
             throws IOException {
         long largest = RecordBatch.NO_TIMESTAMP;
-        // The newest segment comes first, because its timestamps usually rule out all others.
+        // Search the newest segment first. It usually has the largest timestamp, so the older segments can be skipped.
         for (int i = snapshot.indexOf(endOffset), oldest = snapshot.indexOf(fromOffset); i >= oldest; i--) {
             Segment segment = snapshot.segments().get(i);
             if (segment.maxTimestamp() >= atLeast && segment.maxTimestamp() > largest) {

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens the files of a log after a stop or a crash, and repairs them.
  *
- * <p>Sealed segments were forced before the next one was created, so only the headers after the last index entry are
- * checked, and they must end at the next segment's base offset. Only the last segment may have a torn tail, so each of
- * its batches that is not known to be durable is read and checked against its CRC.
+ * <p>A sealed segment was forced to disk before the next one was created, so only the batch headers after its last
+ * index entry are checked. These batches must end at the next segment's base offset. Only the last segment may have a
+ * torn tail. Its batches are checked against their CRC, unless they are known to be durable.
  *
  * <p>Confined to one thread.
  */
@@ -34,7 +34,7 @@ final class LogRecovery {
     private final List<Path> rebuiltIndexes = new ArrayList<>();
     private final List<Path> removedFiles = new ArrayList<>();
     private final List<Segment> segments = new ArrayList<>();
-    /** The bytes of the node's open logs, and of the segments opened here so far. */
+    /** The total size of the node's open logs, plus the segments that this recovery has opened so far. */
     private long logBytes;
 
     private long endOffset;
@@ -120,7 +120,7 @@ final class LogRecovery {
         return settings.files().add(disk, files.log(), disk.open(files.log()));
     }
 
-    /** Completes the segment swaps of compaction that a crash interrupted; see {@link SegmentSwap}. */
+    /** Completes any swap of compacted segments that was interrupted by a crash; see {@link SegmentSwap}. */
     private void finishSwaps() throws IOException {
         List<String> names = disk.list(directory);
         for (String name : names) {
@@ -187,8 +187,8 @@ final class LogRecovery {
     }
 
     /**
-     * Checks the index against the batches after its last entry: they must end exactly at the end of the file, and
-     * their timestamps must not exceed the largest indexed timestamp.
+     * Checks the index against the batches after its last entry. The batches must end exactly at the end of the file,
+     * and their timestamps must not exceed the largest indexed timestamp.
      */
     private static boolean indexMatchesTail(
             SegmentIndexes indexes, DiskFile file, SegmentFiles files, int size, long nextBase) throws IOException {
@@ -257,7 +257,7 @@ final class LogRecovery {
                 file.truncate(validBytes);
             }
             requireDurable(files, validBytes, "the file ends here");
-            // After a process was killed, its last writes may still be only in the page cache.
+            // After a process was killed, its last writes may still be only in the page cache, so force them to disk.
             file.force();
             add(new Segment(files, file, indexes, validBytes));
         } catch (IOException | RuntimeException e) {
@@ -267,7 +267,8 @@ final class LogRecovery {
     }
 
     /**
-     * The durable prefix of the segment. Empty if the indexes do not locate its end; the whole segment is then scanned.
+     * Returns the part of the segment that is known to be durable. Empty if the indexes cannot locate the end of that
+     * part; the whole segment is then scanned.
      */
     private Optional<DurablePrefix> durablePrefix(CachedFile file, SegmentFiles files, int size, Set<String> names)
             throws IOException {

@@ -10,7 +10,7 @@ import io.raftlog.log.disk.FileCache;
  * @param segmentBytes an append that would make the active segment larger than this starts a new one
  * @param indexIntervalBytes bytes of log between two index entries
  * @param files holds the open files of sealed segments; shared by all logs of a node
- * @param indexes bounds the heap of the indexes; also shared
+ * @param indexes limits the heap that the indexes use; shared by all logs of a node
  */
 public record LogSettings(int segmentBytes, int indexIntervalBytes, FileCache files, IndexBudget indexes) {
     /** Creates settings for a log that keeps all its files open, and all index entries. */

@@ -71,7 +71,7 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
                 .flatMapToLong(segment -> segment.indexes().transactions().markersFrom(offset));
     }
 
-    /** Whether the segment of this offset, or a later one, has the marker of an aborted transaction. */
+    /** Whether there is an abort marker in the segment that contains this offset, or in a later segment. */
     boolean mayHaveAbortedFrom(long offset) {
         for (int i = indexOf(offset); i < segments.size(); i++) {
             if (!segments.get(i).indexes().transactions().isEmpty()) {

@@ -124,7 +124,9 @@ final class OffsetIndex {
         return new OffsetIndex(baseOffset, Arrays.copyOf(kept, length));
     }
 
-    /** Whether an entry has a last offset from {@code from} up to {@code to}, which is exclusive. */
+    /**
+     * Whether the last offset of any indexed batch lies between {@code from} (inclusive) and {@code to} (exclusive).
+     */
     boolean hasEntryIn(long from, long to) {
         return floorPosition(to - 1) != floorPosition(from - 1);
     }
@@ -139,8 +141,8 @@ final class OffsetIndex {
     }
 
     /**
-     * Like {@link #toBytes}, but only for batches that end at or below an offset. Any thread may call it if no batch
-     * below the offset is ever truncated.
+     * Like {@link #toBytes}, but only for batches that end at or below an offset. Any thread may call this method,
+     * provided that the log is never truncated below that offset.
      */
     ByteBuffer toBytesBelow(long offset) {
         int low = 0;

@@ -102,14 +102,14 @@ public final class PartitionLog implements Closeable {
         return view.segments().size();
     }
 
-    /** The heap of the indexes of aborted transactions, in bytes. */
+    /** The heap bytes used by the indexes of aborted transactions. */
     public long abortedBytes() {
         return view.segments().stream()
                 .mapToLong(segment -> segment.indexes().transactions().heapBytes())
                 .sum();
     }
 
-    /** The heap of the offset and time indexes, in bytes. */
+    /** The heap bytes used by the offset and time indexes. */
     public long indexBytes() {
         return view.segments().stream()
                 .mapToLong(segment -> segment.indexes().sparseBytes())
@@ -281,7 +281,10 @@ public final class PartitionLog implements Closeable {
         return view.abortedIn(from, to);
     }
 
-    /** The offsets of the abort markers from an offset on, ascending. They are decoded as the stream is consumed. */
+    /**
+     * Returns the offsets of the abort markers at or after {@code offset}, in ascending order. They are decoded as the
+     * stream is consumed.
+     */
     public LongStream abortMarkersFrom(long offset) {
         return view.abortMarkersFrom(offset);
     }
@@ -323,7 +326,8 @@ public final class PartitionLog implements Closeable {
             }
             SegmentSwap swap = new SegmentSwap(disk, cleaned.files());
             swap.begin();
-            // A reader that finds a detached file closed retries, so the new view must be published first.
+            // Publish the new view before detaching the old files. A reader that can no longer open an old file
+            // retries, and must then see the new view.
             publish(current -> current.replaced(sealed, cleaned));
             sealed.forEach(Segment::detach);
             try {
@@ -341,7 +345,7 @@ public final class PartitionLog implements Closeable {
         return replaced[0];
     }
 
-    /** Whether the log owns this segment. It may own a cleaned one even if {@link #replace} has thrown. */
+    /** Whether the log owns this segment. The log may own a cleaned segment even if {@link #replace} has thrown. */
     public boolean owns(Segment segment) {
         return view.segments().contains(segment);
     }
@@ -361,7 +365,7 @@ public final class PartitionLog implements Closeable {
 
     /**
      * Deletes the offset and time indexes, but keeps the transaction index. Recovery treats a missing transaction index
-     * as empty if the other two exist, so deleting it first could expose aborted records.
+     * as empty if the other two exist, so deleting the transaction index first could expose aborted records.
      */
     private void deleteIndexes(SegmentFiles files) throws IOException {
         disk.delete(files.offsetIndex());
@@ -381,7 +385,7 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
-     * Like {@link #find}, with the aborted transactions that have records among these batches.
+     * Like {@link #find}, but also returns the aborted transactions that have records among these batches.
      *
      * @param lastStableOffset the exclusive upper bound of the read; every transaction that began below it must have
      *     ended
@@ -403,7 +407,7 @@ public final class PartitionLog implements Closeable {
 
     /**
      * Keeps everything below {@code endOffset} readable until the result is closed, even if segments are deleted or
-     * replaced; see {@link PinnedLog} for the exception. The offsets must be committed.
+     * replaced; {@link PinnedLog} describes the one case in which a read can still fail. The offsets must be committed.
      *
      * @throws IllegalArgumentException if {@code endOffset} lies inside a batch or beyond the end
      */
@@ -427,8 +431,8 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
-     * The first record with the largest timestamp, from {@code fromOffset} on and among the batches that end at or below
-     * {@code endOffset}; empty if none has a timestamp. Decodes at most two batches.
+     * Returns the first record with the largest timestamp; empty if no record has a timestamp. The search starts at
+     * {@code fromOffset} and covers the batches that end at or below {@code endOffset}. Decodes at most two batches.
      */
     public Optional<FoundOffset> offsetOfLargestTimestamp(long fromOffset, long endOffset) throws IOException {
         return reader.offsetOfLargestTimestamp(fromOffset, endOffset);
@@ -449,7 +453,8 @@ public final class PartitionLog implements Closeable {
             }
         } finally {
             for (Segment segment : view.segments()) {
-                // Remaining readers must not reopen the path, because a seed may replace the directory.
+                // Readers that are still active must not reopen the file by its path, because a copy from another
+                // replica (a seed) may replace the directory.
                 segment.detach();
                 segment.release();
             }

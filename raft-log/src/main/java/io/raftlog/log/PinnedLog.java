@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A prefix of a log that stays readable until it is closed, even if its segments are deleted or replaced. Its bytes
- * never change, so reading needs no lock. A read of a deleted segment fails if the
- * {@link io.raftlog.log.disk.FileCache} has evicted its file since.
+ * never change, so reading needs no lock. However, reading a deleted segment fails once the
+ * {@link io.raftlog.log.disk.FileCache} has evicted its file.
  *
  * <p>Thread-safe.
  */
@@ -74,7 +74,7 @@ public final class PinnedLog implements Closeable {
         return parts;
     }
 
-    /** Reads from a part, given by its index in {@link #parts}, until {@code target} is full. */
+    /** Fills {@code target} from one segment file. {@code part} is the file's index in {@link #parts}. */
     public void read(int part, ByteBuffer target, long position) throws IOException {
         Segment segment = segments.get(part);
         if (position + target.remaining() > parts.get(part).sizeBytes()) {
@@ -85,8 +85,8 @@ public final class PinnedLog implements Closeable {
     }
 
     /**
-     * Scans the pinned log. Checks each batch against its CRC, and the index of aborted transactions against the
-     * markers.
+     * Scans the pinned log. Checks each batch against its CRC, and checks the index of aborted transactions against the
+     * abort markers.
      *
      * @param throttle called before each batch is read; the scan ends once it returns false
      * @return whether the scan completed

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The repairs made while opening a partition log. Only the truncation of a torn tail can remove records, so a caller
- * that knows the acknowledged end offset must compare that offset with {@link PartitionLog#endOffset}.
+ * The repairs made while opening a partition log. Only the truncation of a torn tail can remove records. To detect a
+ * loss of acknowledged records, the caller must compare the acknowledged end offset with
+ * {@link PartitionLog#endOffset}.
  *
  * <p>Immutable.
  *

@@ -34,7 +34,8 @@ public record SealedSegment(Segment segment, long nextOffset) {
         for (SealedSegment next : segments) {
             if (!group.isEmpty()
                     && (bytes + next.sizeBytes() > maxBytes
-                            // Index entries store offsets relative to the base offset, in 32 bits.
+                            // Index entries store offsets relative to the base offset in 32 bits, which limits the
+                            // offset range of a merged segment.
                             || next.nextOffset() - group.get(0).baseOffset() > Integer.MAX_VALUE)) {
                 groups.add(group);
                 group = new ArrayList<>();

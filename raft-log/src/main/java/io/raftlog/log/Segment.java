@@ -18,9 +18,9 @@ import java.util.function.Consumer;
 /**
  * One log file with its indexes.
  *
- * <p>Safe for a single writer and concurrent readers. A reader first calls {@link #retain}. It can then read the file
- * even after its deletion, unless the {@link FileCache} evicts it. Readers pass the {@code limit} up to which bytes are
- * valid.
+ * <p>Safe for a single writer and concurrent readers. A reader first calls {@link #retain}. The reader can then read
+ * the file even after the file is deleted, unless the {@link FileCache} evicts the file. Readers pass the {@code limit}
+ * up to which bytes are valid.
  */
 public final class Segment {
     private static final long UNKNOWN = Long.MIN_VALUE;
@@ -35,7 +35,7 @@ public final class Segment {
     // Reference count: one for the log and one for each reader.
     private final AtomicInteger refCount = new AtomicInteger(1);
 
-    /** @param file must be pinned, and must stay pinned while the segment is active */
+    /** @param file must be pinned (kept open) in the file cache, and must stay pinned while the segment is active */
     public Segment(SegmentFiles files, CachedFile file, SegmentIndexes indexes, int sizeBytes) {
         this.files = files;
         this.file = file;
@@ -86,8 +86,8 @@ public final class Segment {
     }
 
     /**
-     * Must be called before the file is deleted or replaced. Current readers can continue until the {@link FileCache}
-     * evicts the file.
+     * Ensures that the file is never reopened by its path. Must be called before the file is deleted or replaced.
+     * Current readers can continue until the {@link FileCache} evicts the file.
      */
     void detach() {
         if (refCount.get() > 1) {
@@ -130,7 +130,10 @@ public final class Segment {
         saveIndexes(disk);
     }
 
-    /** Durably truncates the segment to a position returned by {@link #boundary}. It is the active one afterwards. */
+    /**
+     * Durably truncates the segment to a position returned by {@link #boundary}. The segment then becomes the active
+     * segment.
+     */
     void truncateTo(int position, long offset) throws IOException {
         file.pin();
         file.truncate(position);
@@ -208,8 +211,8 @@ public final class Segment {
     }
 
     /**
-     * The end position of the last batch that ends within both {@code endOffset} and {@code maxEnd}. The batch that
-     * {@code first} points to is always included.
+     * The end position of the last batch that exceeds neither the offset {@code endOffset} nor the file position
+     * {@code maxEnd}. The batch that {@code first} points to is always included.
      */
     private int lastEnd(BatchCursor first, long endOffset, int maxEnd, int limit) throws IOException {
         int firstEnd = first.position() + first.header().sizeInBytes();
@@ -225,8 +228,8 @@ public final class Segment {
     }
 
     /**
-     * Advances to the last batch within both limits and returns its end position. Stops before a damaged batch: the
-     * next read begins there and reports the damage.
+     * Advances to the last batch that exceeds neither {@code endOffset} nor {@code maxEnd}, and returns its end
+     * position. Stops before a damaged batch: the next read begins there and reports the damage.
      */
     private static int lastEnd(BatchCursor cursor, int from, long endOffset, int maxEnd) throws IOException {
         int end = from;
@@ -359,8 +362,8 @@ public final class Segment {
     }
 
     /**
-     * Runs {@code walk} on a cursor before the first batch that may contain a record at or after both {@code timestamp}
-     * and {@code fromOffset}.
+     * Runs {@code walk} on a cursor that uses the indexes to skip ahead. Only batches that are older than
+     * {@code timestamp} or lie below {@code fromOffset} are skipped.
      */
     <T> T walkFromTime(long timestamp, long fromOffset, int limit, Walk<T> walk) throws IOException {
         Optional<TimeIndex.Entry> older = indexes.lastOlderThan(timestamp);

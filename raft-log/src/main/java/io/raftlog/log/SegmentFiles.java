@@ -31,7 +31,10 @@ public record SegmentFiles(Path directory, long baseOffset) {
         return named(CLEANED);
     }
 
-    /** Name of a complete cleaned log file until the segments that it replaces are deleted. */
+    /**
+     * The name that a cleaned log file has once it is complete. It keeps this name until the segments that it replaces
+     * are deleted.
+     */
     Path swap() {
         return named(SWAP);
     }

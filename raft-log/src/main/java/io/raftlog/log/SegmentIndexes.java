@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A segment's indexes. They are kept in memory; the files are written when the segment is sealed or closed and, up to
- * the checkpoint's offset, at each checkpoint. Each file is written under a temporary name first.
+ * A segment's indexes. They are kept in memory, and written to files when the segment is sealed or closed. Each
+ * checkpoint also writes the entries below its offset. Each file is written under a temporary name first.
  *
  * <p>The index of aborted transactions gets a file only if the segment has an abort marker. That file is durable before
  * the offset and time indexes are written, and is deleted only with its segment. So if those two indexes exist without
@@ -156,19 +156,22 @@ public final class SegmentIndexes {
     }
 
     /**
-     * Returns an indexed position from which to scan for the last batch that ends within both {@code endOffset} and
+     * Returns an indexed position from which to scan for the last batch that exceeds neither {@code endOffset} nor
      * {@code endPosition}.
      */
     int floorPosition(long endOffset, int endPosition) {
         return Math.min(offsets.floorPosition(endOffset), offsets.lastPositionBefore(endPosition));
     }
 
-    /** The heap of the offset index and the time index. */
+    /** The heap bytes used by the offset index and the time index. */
     long sparseBytes() {
         return offsets.heapBytes() + times.heapBytes();
     }
 
-    /** Drops offset and time entries until the others are this many bytes apart. The last entries are kept. */
+    /**
+     * Drops entries of the offset and time indexes until the remaining entries are at least this many bytes apart. The
+     * last entry of each index is kept.
+     */
     synchronized void downsample(long minIntervalBytes) {
         if (minIntervalBytes > intervalBytes) {
             downsampled = true;
@@ -237,7 +240,7 @@ public final class SegmentIndexes {
 
     /**
      * Writes the entries of batches that end at or below an offset, unless the complete files were written already. Any
-     * thread may call it if no batch below the offset is ever truncated.
+     * thread may call this method, provided that the log is never truncated below that offset.
      */
     synchronized void saveBelow(long offset, Disk disk, SegmentFiles files) throws IOException {
         if (!saved) {
@@ -250,7 +253,8 @@ public final class SegmentIndexes {
             throws IOException {
         write(disk, files.offsetIndex(), file -> file.write(List.of(offsetEntries), 0));
         if (downsampled) {
-            // A crash must not leave the old offset index with a time index that no longer covers its entries.
+            // Make the new offset index durable first. Otherwise a crash could pair the old, denser offset index with a
+            // downsampled time index that does not cover its entries.
             disk.syncDirectory(files.directory());
             downsampled = false;
         }

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Batches in a segment file, which is retained until this slice is closed. */
+/** A range of batches in a segment file. The slice holds a reference to the segment until it is closed. */
 final class SegmentSlice implements StoredBatches {
     private final Segment segment;
     private final int position;

@@ -17,7 +17,7 @@ import java.util.Collection;
  *
  * Only the last rename replaces a file, and that is atomic.
  *
- * @param target file names of the cleaned segment; its base offset is that of the first one it replaces
+ * @param target file names of the cleaned segment; it has the base offset of the first segment that it replaces
  */
 record SegmentSwap(Disk disk, SegmentFiles target) {
     /**

@@ -122,8 +122,8 @@ final class TimeIndex {
     }
 
     /**
-     * Like {@link #toBytes}, but only for batches that end at or below an offset. Any thread may call it if no batch
-     * below the offset is ever truncated.
+     * Like {@link #toBytes}, but only for batches that end at or below an offset. Any thread may call this method,
+     * provided that the log is never truncated below that offset.
      */
     ByteBuffer toBytesBelow(long offset) {
         int entries = count;
@@ -143,7 +143,8 @@ final class TimeIndex {
 
     /**
      * Returns a copy that keeps the last entry and, for each entry of {@code offsets}, the latest time entry at or
-     * before it. A truncation needs those time entries, because it rescans only from the last offset entry on.
+     * before it. A truncation needs those time entries, because it recomputes the largest timestamp only from the
+     * batches after the last offset index entry.
      */
     TimeIndex downsampled(OffsetIndex offsets) {
         int[] kept = IntStream.range(0, count)

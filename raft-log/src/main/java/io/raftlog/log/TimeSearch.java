@@ -24,7 +24,10 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
         return segment.walkFromTime(timestampMs, fromOffset, limit, cursor -> in(segment, cursor));
     }
 
-    /** The largest timestamp in the headers that match; -1 if none does. Decodes no records. */
+    /**
+     * The largest timestamp in the batch headers of the range; -1 if none reaches {@code timestampMs}. Decodes no
+     * records.
+     */
     long largestInHeaders(Segment segment, int limit) throws IOException {
         return segment.walkFromTime(timestampMs, fromOffset, limit, cursor -> {
             long largest = RecordBatch.NO_TIMESTAMP;
@@ -38,15 +41,16 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
     }
 
     /**
-     * The part of a batch that lies in the range, if {@code fromOffset} is inside the batch. These records must be
-     * decoded, because the header's timestamp covers the whole batch.
+     * The search result for a batch that begins before {@code fromOffset} and so is only partly in the range. Its
+     * records must be decoded, because the header's timestamp covers the whole batch.
      *
-     * @param nextOffset the offset at which the whole batches of the range begin
-     * @param largest the record with the largest timestamp in this part; the first one if there are several
+     * @param nextOffset the offset after this batch, where the search continues with whole batches
+     * @param largest the record with the largest timestamp in the searched part of the batch; the first one if there
+     *     are several
      */
     record PartialBatch(long nextOffset, Optional<FoundOffset> largest) {}
 
-    /** @param segment the one that contains {@code fromOffset} */
+    /** @param segment the segment that contains {@code fromOffset} */
     PartialBatch partialBatch(Segment segment, int limit) throws IOException {
         return segment.walk(fromOffset, limit, cursor -> {
             if (!cursor.nextTo(fromOffset)

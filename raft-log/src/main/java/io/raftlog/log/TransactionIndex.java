@@ -12,9 +12,9 @@ import java.util.stream.LongStream;
 /**
  * The aborted transactions whose markers are in a segment, in the order of the markers.
  *
- * <p>In the heap an entry is four varints, which usually take 4 to 10 bytes together. Its marker's offset and its
- * producer id are differences from the previous entry, except in the first entry of a block. The file has Kafka's
- * layout, and is read and written in chunks.
+ * <p>In the heap an entry is four varints, which usually take 4 to 10 bytes together. Entries are grouped into blocks.
+ * Except in the first entry of a block, the marker offset and the producer id are stored as deltas from the previous
+ * entry. The file has Kafka's layout, and is read and written in chunks.
  *
  * <p>Safe for a single writer and concurrent readers.
  */
@@ -64,7 +64,7 @@ final class TransactionIndex {
         return Optional.of(index);
     }
 
-    /** Writes the entries whose markers are below an offset to an empty file. */
+    /** Writes to an empty file all entries whose markers are below {@code offset}. */
     void writeBelow(long offset, DiskFile file) throws IOException {
         Entries all = entries;
         ByteBuffer bytes = ByteBuffer.allocate((int) Math.min((long) all.count * ENTRY_BYTES, CHUNK_BYTES));
@@ -84,7 +84,10 @@ final class TransactionIndex {
         file.write(List.of(bytes.flip()), position);
     }
 
-    /** The file position of the first entry below an offset in which two indexes differ; -1 if there is none. */
+    /**
+     * Compares this index with {@code other}, below {@code offset}. Returns the file position of the first entry that
+     * differs, or -1 if none does.
+     */
     long mismatchBelow(long offset, TransactionIndex other) {
         Cursor ours = new Cursor(entries, 0);
         Cursor theirs = new Cursor(other.entries, 0);
@@ -127,7 +130,7 @@ final class TransactionIndex {
         return false;
     }
 
-    /** The offsets of the markers from an offset on. */
+    /** The offsets of the markers at or after {@code offset}. */
     LongStream markersFrom(long offset) {
         Cursor entry = entries.before(offset);
         return LongStream.generate(() -> entry.next() ? entry.lastOffset : -1)
@@ -153,7 +156,10 @@ final class TransactionIndex {
         }
     }
 
-    /** A snapshot of the entries. A later snapshot may share the arrays, and writes only beyond this one's part. */
+    /**
+     * A snapshot of the entries. A later snapshot may share the arrays, but writes only beyond the part that this
+     * snapshot uses.
+     */
     private static final class Entries {
         private final byte[] bytes;
         private final int length;
@@ -202,7 +208,10 @@ final class TransactionIndex {
             return at + 1;
         }
 
-        /** A cursor before the last block that begins below an offset, or before the first block. */
+        /**
+         * Returns a cursor at the start of the last block whose first marker is below {@code offset}. If there is no
+         * such block, the cursor starts at the first block.
+         */
         Cursor before(long offset) {
             int low = 0;
             int high = (count - 1) / BLOCK_ENTRIES;

@@ -11,7 +11,7 @@
  *    first.segment                    base offset of the first segment, to detect the loss of that segment
  * </pre>
  *
- * Names, layout and the meaning of each index entry are Kafka's, so its dump tool reads and checks these files. A
+ * Names, layout and the meaning of each index entry are Kafka's, so Kafka's dump tool reads and checks these files. A
  * segment's first batch has no entry in the offset index.
  *
  * <p>The marker of a transaction also says where the transaction began, see {@link
@@ -24,15 +24,15 @@
  *   <li>A roll forces the old log file, then writes its indexes whole (temporary file, force, rename), then creates the
  *       new log file and syncs the directory. So only the last segment can be torn. Opening the log checks the CRC of
  *       each batch in that segment, except for the batches that a checkpoint records as durable.
- *   <li>Segments are deleted by unlinking them, one directory sync each, after {@code first.segment} was
- *       updated: after a crash the log is contiguous and begins no later than that file says. Readers keep an unlinked
- *       file open until they are done, so unlike Kafka the log needs no renaming and no delayed deletion.
+ *   <li>Segments are deleted by unlinking them, one directory sync each, after {@code first.segment} was updated. So
+ *       after a crash the log is contiguous and begins no later than that file says. Readers keep an unlinked file open
+ *       until they are done, so unlike Kafka the log needs no renaming and no delayed deletion.
  *   <li>A failed write or force is final for the open log. A retry could succeed although the data is not on disk.
  * </ul>
  *
- * <p>Readers take an immutable {@link io.raftlog.log.LogView} and read nothing beyond it. Bytes
- * within a view change only after a truncation. The next view counts truncations, and a reader that finds the count
- * changed reads again.
+ * <p>Readers take an immutable {@link io.raftlog.log.LogView} and read nothing beyond it. Bytes within a view change
+ * only after a truncation. Each view carries the number of truncations so far. If that number changes during a read,
+ * the reader retries.
  */
 @NullMarked
 package io.raftlog.log;

@@ -6,8 +6,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The applied state of a partition and its position in the Raft log. Both change together, so a snapshot of them is
- * consistent and no command is applied twice.
+ * The applied state of a partition, with the position of the last applied Raft entry. State and position change
+ * atomically, so a snapshot of them is consistent and no command is applied twice.
  *
  * <p>Thread-safe; changed by the apply thread alone.
  */

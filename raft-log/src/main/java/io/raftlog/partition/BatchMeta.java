@@ -5,13 +5,13 @@ import io.raftlog.record.TransactionMarker;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata of a record batch that is stored in the Raft log. It suffices to locate and verify the batch's bytes,
- * and to update the producer state without reading them.
+ * What the Raft log stores about a record batch. This metadata suffices to locate and verify the batch's bytes, and to
+ * update the producer state without reading them.
  *
  * <p>Immutable.
  *
- * @param count the number of offsets that the batch covers, at least one. This equals its number of records, unless it
- *     is a copy of a batch from which records were removed
+ * @param count the number of offsets that the batch covers, at least one. This equals its number of records, unless the
+ *     batch was copied from a log that had removed some of its records
  * @param crc the batch's CRC-32C
  * @param producerId -1 for a batch without idempotence; epoch and sequence are then -1 too
  * @param baseSequence sequence number of the first record; -1 for a transaction marker or without idempotence
@@ -33,7 +33,7 @@ public record BatchMeta(
         }
     }
 
-    /** A batch that is in no transaction. */
+    /** Creates the metadata of a non-transactional batch. */
     public BatchMeta(
             int sizeBytes,
             int count,

@@ -39,7 +39,7 @@ public final class CheckpointFile {
     private static int format(PartitionCheckpoint checkpoint, int clusterLevel) {
         int needed = PartitionCheckpointCodec.formatOf(checkpoint);
         // Just after startup, the node's cluster level may be stale while the replica has already applied entries that
-        // need a newer format.
+        // need a newer format. In that case the newer format is written.
         boolean levelIsOld = needed > Format.PARTITION_CHECKPOINT.at(clusterLevel);
         return levelIsOld ? needed : Format.PARTITION_CHECKPOINT.at(clusterLevel, needed);
     }

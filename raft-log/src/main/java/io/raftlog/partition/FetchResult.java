@@ -9,7 +9,7 @@ import java.util.List;
 public sealed interface FetchResult {
     /**
      * @param batches whole record batches, the first of which contains the requested offset; empty if there are none
-     *     yet. The receiver closes them
+     *     yet. The caller must close them
      * @param lastStableOffset the exclusive upper bound for read-committed consumers
      * @param aborted the aborted transactions whose records a read-committed consumer must skip; empty for a
      *     read-uncommitted fetch

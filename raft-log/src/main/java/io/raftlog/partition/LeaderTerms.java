@@ -82,8 +82,8 @@ final class LeaderTerms {
     }
 
     /**
-     * Creates a {@link PartitionLeader} from the applied state. The apply thread calls this while no proposal is in
-     * flight and every earlier entry is applied, so that state is up to date.
+     * Creates a {@link PartitionLeader} from the applied state. That state is up to date, because the apply thread
+     * calls this method only when no proposal is in flight and every earlier entry is applied.
      */
     private void startLeading(long ofTerm) {
         stopLeading();

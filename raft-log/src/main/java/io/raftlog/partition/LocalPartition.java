@@ -55,7 +55,10 @@ public interface LocalPartition {
 
     Optional<PartitionReplica.TimedOffset> offsetForTime(long timestampMs);
 
-    /** The first of the committed records with the largest timestamp; empty if none has a timestamp. */
+    /**
+     * Returns the committed record with the largest timestamp, or the first of them in a tie. Empty if no record has a
+     * timestamp.
+     */
     Optional<PartitionReplica.TimedOffset> largestTimestamp();
 
     /** See {@link PartitionState#lastStableOffset}. */
@@ -73,6 +76,9 @@ public interface LocalPartition {
     /** The Raft term in which this replica leads; 0 if it does not. */
     int leadingEpoch();
 
-    /** Returns the replica's status, or empty if the replica is closed. Deleting the topic can close it at any time. */
+    /**
+     * Returns the replica's status, or empty if the replica is closed. The replica can be closed at any time, because
+     * its topic may be deleted.
+     */
     Optional<PartitionReplica.Status> status();
 }

@@ -41,13 +41,22 @@ public final class LogMaintainer {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogMaintainer.class);
 
-    /** Once a log has reached its segment limit, its active segment must have at least this size to be rolled. */
+    /**
+     * Once a log has reached its segment limit, its active segment must have at least this size to be rolled, however
+     * small the log is.
+     */
     public static final int MIN_SEGMENT_BYTES = 1 << 20;
 
-    /** A segment of this size may always be rolled, because such segments take only 4 MiB of heap per TiB. */
+    /**
+     * A segment of this size may always be rolled, because the objects of such large segments take only 4 MiB of heap
+     * per TiB of log.
+     */
     private static final int LARGE_SEGMENT_BYTES = 128 << 20;
 
-    /** At the segment limit, a segment is rolled once it has 1/16 of the log's size, within the two bounds above. */
+    /**
+     * At the segment limit, the active segment may be rolled only once it has 1/16 of the log's size. That threshold is
+     * clamped between {@link #MIN_SEGMENT_BYTES} and {@link #LARGE_SEGMENT_BYTES}.
+     */
     private static final int SEGMENT_FRACTION = 16;
 
     private final PartitionId id;
@@ -62,16 +71,21 @@ public final class LogMaintainer {
     /** End offset of the latest request for compaction without delay; 0 if there was none. */
     private volatile long requestedUpTo;
     /**
-     * The end offset at the time of this leader's last request to roll the Raft log; 0 if there was no request or it
-     * failed.
+     * The partition's end offset when this leader last requested a roll of the Raft log; 0 if there was no request or
+     * it failed.
      */
     private volatile long releasedBelow;
-    /** The log to which {@link #progress} belongs; a seed may replace it. Guarded by this. */
+    /**
+     * The log to which {@link #progress} belongs; a copy from another replica (a seed) may replace the log. Guarded by
+     * this.
+     */
     private @Nullable PartitionLog currentLog;
     /** Retention's latest proposal to advance the log start offset. Only one is in flight at a time. */
     private volatile CompletableFuture<?> advancing = CompletableFuture.completedFuture(null);
 
-    /** The latest roll of the Raft log. While it is in flight, {@link #compactWithoutDelay} starts no other. */
+    /**
+     * The latest roll of the Raft log. While it is in flight, {@link #compactWithoutDelay} does not start another roll.
+     */
     private volatile CompletableFuture<?> rolling = CompletableFuture.completedFuture(null);
 
     /**
@@ -112,8 +126,8 @@ public final class LogMaintainer {
     }
 
     /**
-     * The minimum size for a roll. It grows with the log, so that the number of segments beyond the limit grows only
-     * logarithmically.
+     * The minimum size at which the active segment may be rolled. This size grows with the log, so that the number of
+     * segments beyond the segment limit grows only logarithmically.
      */
     private int minSegmentBytes() {
         if (isBelowSegmentLimit()) {
@@ -124,7 +138,8 @@ public final class LogMaintainer {
     }
 
     boolean isBelowSegmentLimit() {
-        // A compacted log needs room for three: the compacted, the sealed and the active segment.
+        // Always allow three segments, because a compacted log needs them: one already compacted, one sealed for the
+        // next compaction, and the active one.
         return machine.log().segmentCount() < Math.max(3, segmentLimit);
     }
 
@@ -183,7 +198,8 @@ public final class LogMaintainer {
      * it.
      *
      * @param nowNanos {@link System#nanoTime}
-     * @param scarce whether a node is short of memory for producers, which shortens the idle time
+     * @param scarce whether a node is short of memory for producer state; producers then expire after a shorter idle
+     *     time
      */
     public void expireProducers(long nowNanos, Duration idleTime, boolean scarce) {
         producerExpiration.check(nowNanos, idleTime, scarce);
@@ -200,8 +216,8 @@ public final class LogMaintainer {
     }
 
     /**
-     * Deletes the segments below the log start offset that the Raft log no longer references. Returns quickly if there
-     * are none.
+     * Deletes the segments below the log start offset, except those that the Raft log still references. Returns quickly
+     * if there is nothing to delete.
      */
     public void deleteBelowStart() throws IOException {
         long below = Math.min(machine.logStartOffset(), touchableOffset());
@@ -223,8 +239,8 @@ public final class LogMaintainer {
             log().roll();
         }
         if (machine.leaderTerm() != 0 && rolling.isDone()) {
-            // Roll the Raft log even if it was rolled before. In an idle topic, replicating the roll command is also
-            // what propagates the commit index to the followers.
+            // Roll the Raft log even if it was rolled before, because in an idle topic the followers learn the commit
+            // index from this command.
             rollRaftLog(requestedUpTo);
         }
     }
@@ -252,8 +268,8 @@ public final class LogMaintainer {
     }
 
     /**
-     * Rolls the Raft log on every replica, by proposing an {@code AdvanceLogStart} command with the current log start
-     * offset.
+     * Rolls the Raft log on every replica, by proposing an {@code AdvanceLogStart} command that leaves the log start
+     * offset unchanged. Every such command begins a new Raft log file.
      */
     private void rollRaftLog(long highWatermark) {
         releasedBelow = highWatermark;

@@ -14,12 +14,16 @@ import java.util.Optional;
  * A replica's open files, together with its applied state. Installing a seed (a copy of another replica's files)
  * replaces this whole object.
  *
- * @param seeded whether the checkpoint came from another node: the local Raft log may then end before it
+ * @param seeded whether the checkpoint came from another node. If so, the local Raft log may end before the
+ *     checkpoint's last entry
  */
 record OpenFiles(
         PartitionLog log, WriteQueue writes, CheckpointFile checkpointFile, AppliedCommands applied, boolean seeded) {
 
-    /** @param restored content of {@code checkpointFile}; {@code log} has all records below its end offset */
+    /**
+     * @param restored the checkpoint read from {@code checkpointFile}. {@code log} must have all records below the
+     *     checkpoint's end offset
+     */
     static OpenFiles of(
             PartitionLog log, CheckpointFile checkpointFile, Optional<PartitionCheckpoint> restored, boolean seeded) {
         return new OpenFiles(

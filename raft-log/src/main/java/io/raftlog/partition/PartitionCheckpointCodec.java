@@ -29,8 +29,8 @@ public final class PartitionCheckpointCodec {
     private static final int FORMAT_WITHOUT_TRANSACTIONS = 1;
     private static final int FORMAT_WITH_TRANSACTIONS = 2;
     /**
-     * A leading marker for content that includes transactions. It cannot be confused with the term, with which format 1
-     * begins, because terms are never negative.
+     * The first value of a checkpoint that includes transactions. Format 1 begins with a term, which is never negative,
+     * so the two formats cannot be confused.
      */
     private static final long HAS_TRANSACTIONS = -2;
 

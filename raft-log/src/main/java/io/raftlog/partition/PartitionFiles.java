@@ -73,9 +73,9 @@ final class PartitionFiles implements ReplicaFiles {
     }
 
     /**
-     * Reads the batches and checks each against the command.
+     * Reads the command's batches from the partition log, and checks that each matches its metadata in the command.
      *
-     * @throws DamagedEntryException if the log does not contain them, or has other batches at their offsets
+     * @throws DamagedEntryException if the log does not contain the batches, or has other batches at their offsets
      */
     static ByteBuffer readEntry(PartitionLog log, AppendBatches append) throws IOException {
         try {

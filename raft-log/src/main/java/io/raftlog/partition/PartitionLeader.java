@@ -23,9 +23,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles appends on the leader during one term. It accepts or refuses batches in the order of their arrival, assigns
- * offsets, and proposes the batches that arrive while an entry is in flight as one Raft entry (group commit). The queue
- * is unbounded, because the listeners limit the bytes in flight.
+ * Handles appends on the leader during one term. It accepts or refuses batches in the order of their arrival, and
+ * assigns offsets. Batches that arrive while an entry is in flight are proposed together as the next Raft entry (group
+ * commit). The queue is unbounded, because the listeners limit the bytes in flight.
  *
  * <p>After a failed proposal the instance accepts no more appends, because its speculative state may no longer match
  * the Raft log. {@link LeaderTerms} then proposes a barrier entry and, once that is applied, creates a new instance
@@ -46,7 +46,9 @@ final class PartitionLeader {
         }
     }
 
-    /** @param bytes the buffer as received; not a read-only view, which would be copied for every follower */
+    /**
+     * @param bytes the buffer as received. A read-only view is not used, because it would be copied for every follower
+     */
     private record PendingBatch(
             long baseOffset,
             BatchMeta meta,
@@ -106,7 +108,7 @@ final class PartitionLeader {
         return term;
     }
 
-    /** Applies a committed producer expiration to the speculative state too. */
+    /** Removes expired producers from the speculative state, after the command that expires them was applied. */
     synchronized void expired(ForgetProducers applied) {
         speculative.evolve(applied);
     }
@@ -158,10 +160,7 @@ final class PartitionLeader {
         return future;
     }
 
-    /**
-     * Refuses a batch with the given refusal, unless the batch is a duplicate, in which case its original offset is
-     * returned.
-     */
+    /** Returns the original offset if the batch is a duplicate. Otherwise refuses the batch with {@code refusal}. */
     CompletableFuture<AppendResult> refuse(ByteBuffer bytes, Refusal refusal) {
         synchronized (this) {
             if (!ended
@@ -339,7 +338,8 @@ final class PartitionLeader {
                 term,
                 entry.get(0).baseOffset(),
                 entry.stream().map(PendingBatch::meta).toList());
-        // The CRC does not cover the base offset and leader epoch, so only the batch's prefix has to be rewritten.
+        // The CRC does not cover the base offset and leader epoch, so setting them changes only the batch's first
+        // bytes.
         var data = new ArrayList<ByteBuffer>(2 * entry.size());
         for (PendingBatch batch : entry) {
             ByteBuffer prefix = batch.batch().stampedPrefix(batch.baseOffset(), (int) term);

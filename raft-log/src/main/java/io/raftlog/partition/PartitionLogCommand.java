@@ -4,7 +4,8 @@ import java.util.List;
 
 /**
  * A command in a partition's Raft log. Each command carries the term of the leader that created it and is accepted into
- * the Raft log only in that term. So a command is always applied to the state against which the leader checked it.
+ * the Raft log only in that term. No other leader's entry can therefore change the state between the leader's check of
+ * a command and its apply.
  *
  * <p>Immutable.
  */

@@ -26,7 +26,7 @@ import java.util.List;
  *           kind: 0 records, 1 commit, 2 abort; the two offsets are 0 for records
  * </pre>
  *
- * Version 2 is written only for such appends, which require cluster level 2. The versions are
+ * Version 2 is written only for appends with transactional batches, which require cluster level 2. The versions are
  * those of {@link Format#PARTITION_COMMAND}.
  */
 final class PartitionLogCommandCodec {
@@ -43,7 +43,7 @@ final class PartitionLogCommandCodec {
     private static final int BATCH_BYTES = 4 + 4 + 4 + 8 + 8 + 2 + 4;
     private static final int PART_BYTES = 4 + 8 + 1 + 8 + 8;
     static final int MAX_COMMAND_BYTES = 128 << 10;
-    /** The space in one command for the metadata of its batches; see {@link #sizeOf}. */
+    /** The maximum number of bytes that the metadata of all batches may take in one command; see {@link #sizeOf}. */
     static final int MAX_BATCHES_BYTES = MAX_COMMAND_BYTES - PREFIX_BYTES - Long.BYTES - 2 * Integer.BYTES;
     /** Largest number of batches in one command, if none is in a transaction. */
     static final int MAX_BATCHES = MAX_BATCHES_BYTES / BATCH_BYTES;

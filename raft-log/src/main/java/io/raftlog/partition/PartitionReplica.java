@@ -34,8 +34,8 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's replica of a partition, for request handlers. Appends and reads are served by the leader; a follower
- * refuses them with NOT_LEADER.
+ * This node's replica of a partition, as the request handlers use it. Appends and reads are served by the leader; a
+ * follower refuses them with NOT_LEADER.
  *
  * <p>Thread-safe. No method blocks for longer than a read from disk.
  */
@@ -158,8 +158,8 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * Appends validated record batches in this order, as one Raft entry if they fit and no other batches are queued.
-     * Appends from the same thread are ordered.
+     * Appends validated record batches in list order. They form one Raft entry if they fit and no other batches are
+     * queued. Appends from the same thread are ordered.
      *
      * @param batches buffers that each hold exactly one batch; a buffer must not be changed until its future completes
      * @return a future for each batch; some batches may be refused and others appended
@@ -173,10 +173,7 @@ public final class PartitionReplica implements LocalPartition {
                 : leader.append(batches);
     }
 
-    /**
-     * Refuses a batch with the given refusal, unless the batch is a duplicate, in which case its original offset is
-     * returned.
-     */
+    /** Returns the original offset if the batch is a duplicate. Otherwise refuses the batch with {@code refusal}. */
     @Override
     public CompletableFuture<AppendResult> refuse(ByteBuffer batch, Refusal refusal) {
         return asLeader(leader -> leader.refuse(batch, refusal));
@@ -205,8 +202,8 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * Lets a producer that was refused as unknown resume with the earliest batch that was refused. Call this only for
-     * producers that resend their oldest unacknowledged batch before any later one.
+     * Lets a producer resume after UNKNOWN_PRODUCER: its earliest refused batch is accepted when it is sent again. Call
+     * this only for producers that resend their oldest unacknowledged batch before any later one.
      */
     @Override
     public void allowResumption(long producerId) {
@@ -282,8 +279,8 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * Completes when this replica starts or stops accepting appends, or learns of another leader. Cancel it to stop
-     * waiting.
+     * Returns a future that completes when this replica starts or stops accepting appends, or learns of another leader.
+     * Cancel the future to stop waiting.
      */
     @Override
     public CompletableFuture<Void> leadershipChange() {
@@ -298,7 +295,7 @@ public final class PartitionReplica implements LocalPartition {
                 .thenApply(confirmed -> machine.highWatermark().offset());
     }
 
-    /** The first record below the high watermark with this timestamp or a later one. */
+    /** Finds the first record below the high watermark whose timestamp is at least {@code timestampMs}. */
     @Override
     public Optional<TimedOffset> offsetForTime(long timestampMs) {
         try {
@@ -448,7 +445,7 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     /**
-     * Whether the log is below its segment limit, and so may roll a segment smaller than
+     * Whether the log has fewer segments than its limit. Only then may it roll a segment that is smaller than
      * {@link LogMaintainer#MIN_SEGMENT_BYTES}.
      */
     @Override
@@ -460,12 +457,12 @@ public final class PartitionReplica implements LocalPartition {
         return machine.log().segmentCount();
     }
 
-    /** The heap of the log's offset and time indexes, in bytes. */
+    /** The heap bytes that the log's offset and time indexes use. */
     public long indexBytes() {
         return machine.log().indexBytes();
     }
 
-    /** The heap of the log's indexes of aborted transactions, in bytes. */
+    /** The heap bytes that the log's indexes of aborted transactions use. */
     public int abortedBytes() {
         return (int) Math.min(Integer.MAX_VALUE, machine.log().abortedBytes());
     }

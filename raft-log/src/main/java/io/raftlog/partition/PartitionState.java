@@ -101,12 +101,12 @@ final class PartitionState {
 
     /**
      * Returns the end offset of a leader epoch, as in Kafka (KIP-101, KIP-279): the first offset of the next epoch, or
-     * the log end offset. Every epoch up to the leader's has an end offset, even if it has no records in the log,
-     * because a consumer that receives no end offset resets its position.
+     * the log end offset. Every epoch up to the current one has an end offset, even an epoch without records. A
+     * consumer that received no end offset would reset its position.
      *
      * @param leaderEpoch the current leader epoch, which may have no records yet
-     * @return the end offset, together with the largest epoch up to {@code epoch} that has records in the log (or
-     *     {@code epoch} itself if there is none); empty only if {@code epoch} is negative or above {@code leaderEpoch}
+     * @return the end offset and an epoch: the largest epoch up to {@code epoch} that has records in the log, or else
+     *     {@code epoch} itself. Empty only if {@code epoch} is negative or above {@code leaderEpoch}
      */
     Optional<EpochEnd> endOf(int epoch, int leaderEpoch) {
         if (epoch < 0 || epoch > leaderEpoch) {
@@ -186,7 +186,7 @@ final class PartitionState {
         return producers.size();
     }
 
-    /** Whether there is a producer that has appended nothing at or beyond this offset and has no open transaction. */
+    /** Whether any producer may expire: it has no open transaction, and all its batches are below this offset. */
     boolean hasProducersIdleSince(long offset) {
         // The producers are ordered by their latest append, so only the first without an open transaction is checked.
         return producers.values().stream()

@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects a partition to its Raft group: entries' bytes are written to the {@link PartitionLog} when they are appended
- * to the Raft log, the {@link PartitionState} changes when they are committed, and {@link LeaderTerms} handles appends
- * while this replica leads.
+ * Connects a partition to its Raft group. An entry's batches are written to the {@link PartitionLog} when the entry is
+ * appended to the Raft log. The {@link PartitionState} changes when the entry is committed. {@link LeaderTerms} handles
+ * appends while this replica leads.
  *
  * <p>Thread-safe.
  */
@@ -51,8 +51,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     private final ReentrantReadWriteLock filesLock = new ReentrantReadWriteLock();
 
     /**
-     * The replica's current files. Reading committed records needs no lock, because the files before and after a seed
-     * hold the same committed records.
+     * The replica's current files. Reading committed records needs no lock, because a seed that replaces the files
+     * holds the same committed records.
      */
     private volatile OpenFiles files;
     /** Last Raft entry included in the installed seed; -1 if none was installed. */
@@ -78,7 +78,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         this.id = id;
         this.files = files;
         this.seed = seed;
-        // Everything in a checkpoint is committed.
+        // The high watermark starts at the end of the checkpoint, because a checkpoint holds only committed entries.
         this.highWatermark = new HighWatermark(executor, files.applied().nextOffset());
         this.lastStableOffset = new HighWatermark(executor, files.applied().lastStableOffset());
         this.terms = new LeaderTerms(id, () -> this.files, this::wakeReaders, limits, executor, this::group);
@@ -97,7 +97,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         return highWatermark;
     }
 
-    /** The last stable offset, which limits read-committed fetches as the high watermark limits the others. */
+    /** The last stable offset, which is the upper limit for read-committed fetches. */
     HighWatermark lastStableOffset() {
         return lastStableOffset;
     }
@@ -130,7 +130,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /**
-     * The handler of appends; null on a follower, and on a leader until the outcome of all earlier entries is known.
+     * Returns the handler of appends, or null on a follower. On a leader it is also null until the outcome of all
+     * earlier entries is known.
      */
     @Nullable
     PartitionLeader leader() {
@@ -173,7 +174,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     @Override
     public boolean admits(long term, ByteBuffer command) {
         PartitionLogCommand decoded = PartitionLogCommandCodec.decode(command);
-        // The second condition rejects an append that was proposed after a failed one, which would leave a gap.
+        // An append must begin at the log's end offset. After a failed proposal, the next one would leave a gap.
         return decoded.term() == term
                 && (!(decoded instanceof AppendBatches append)
                         || (append.baseOffset() == files.writes().endOffset() && EntryValidation.isWritable(append)));
@@ -358,8 +359,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     private long firstOffsetOf(Iterator<ByteBuffer> commands) {
-        // Read the end offset before the commands: an entry that is appended to the Raft log meanwhile begins at this
-        // offset or a higher one.
+        // Read the end offset before the commands, so that the result is also a lower bound for entries that are
+        // appended to the Raft log concurrently.
         long end = applied().nextOffset();
         while (commands.hasNext()) {
             if (PartitionLogCommandCodec.decode(commands.next()) instanceof AppendBatches append) {
@@ -457,7 +458,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
                 throw new IOException("a seed replaced the files after the checkpoint was taken");
             }
             PartitionLog log = current.log();
-            // Ratis commits an entry on this node only after the entry and its data were forced here.
+            // All applied records must be on disk: Ratis commits an entry locally only after its data was forced.
             if (log.durableEndOffset() < state.nextOffset()) {
                 throw new IllegalStateException("applied records up to offset " + state.nextOffset()
                         + ", but only those up to " + log.durableEndOffset() + " are on disk");

@@ -12,18 +12,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Expires producers that have been idle for too long (Kafka's {@code producer.id.expiration.ms}). Each replica samples
- * the log's end offset over time. The leader turns the idle time into an offset with its own samples and replicates
- * only the offset, so producer state never depends on the replicas' clocks. Samples are lost in a restart: a producer
- * may then expire late, but never early.
+ * the log's end offset over time. From its own samples, the leader finds the offset below which all records are older
+ * than the idle time. It replicates only that offset, so producer state never depends on the replicas' clocks. Samples
+ * are lost in a restart: a producer may then expire late, but never early.
  *
  * <p>Confined to one thread at a time.
  */
 final class ProducerExpiration {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiration.class);
     /**
-     * The idle time after which producers expire if a partition has more than {@link #MANY_PRODUCERS}, or if memory is
-     * scarce. This time is several times longer than a client keeps retrying. In a partition with that many producers,
-     * most are short-lived, like {@code raftlog produce}.
+     * The idle time after which producers expire if memory is scarce, or if a partition has more than
+     * {@link #MANY_PRODUCERS}. Most producers of such a partition are short-lived, like {@code raftlog produce}. The
+     * time is safe, because clients stop retrying much sooner.
      */
     static final Duration SHORT_IDLE_TIME = Duration.ofMinutes(15);
 

@@ -69,8 +69,8 @@ final class ProducerSequence {
     }
 
     /**
-     * Whether a batch is allowed by the transaction state: it must belong to the open transaction if there is one, and
-     * a new transaction must have a higher number than the previous one.
+     * Whether the transaction state allows a batch. If a transaction is open, the batch must belong to it. A new
+     * transaction must have a higher number than the previous one.
      */
     private boolean fitsTransaction(@Nullable TransactionPart part) {
         LatestTransaction latest = transaction;
@@ -106,7 +106,7 @@ final class ProducerSequence {
         if (batch.baseSequence() == expected) {
             return Admission.ACCEPTED;
         }
-        // A batch that overlaps a cached one is not a retry: some of its records may be new.
+        // A batch that only partly overlaps a recent batch is not a retry: some of its records may be new.
         int last = Sequences.plus(batch.baseSequence(), batch.count() - 1);
         return newest.size() == Sequences.REMEMBERED_BATCHES
                         && isBehind(last, newest.getFirst().baseSequence())

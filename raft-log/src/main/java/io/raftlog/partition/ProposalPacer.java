@@ -26,9 +26,12 @@ final class ProposalPacer {
 
     /** Number of entries that are measured before the first pause. */
     private static final int WARMUP_ENTRIES = 16;
-    /** The leader pauses if entries take more than this multiple of the shortest duration. */
+    /** The leader pauses if entries take more than this multiple of the shortest recorded duration. */
     private static final int SLOWDOWN_THRESHOLD = 2;
-    /** The pause is this multiple of the time by which the average duration exceeds the slowdown threshold. */
+    /**
+     * The pause grows by this many nanoseconds for each nanosecond that an average entry takes beyond the slowdown
+     * threshold.
+     */
     private static final int DELAY_FACTOR = 8;
 
     private static final int AVERAGE_WINDOW = 8;

@@ -45,7 +45,8 @@ final class ReplicaSeed implements Closeable {
     /**
      * Replaces the replica's files with the downloaded seed, and opens the new files. The old files must be closed.
      *
-     * @param committed committed end offset of this replica: a seed that ends before it is not installed
+     * @param committed the end offset of this replica's committed records. A seed that ends below this offset is not
+     *     installed
      */
     OpenFiles install(long committed) throws IOException {
         PartitionCheckpoint checkpoint = checkpointIn(seeding.incoming());
@@ -65,7 +66,7 @@ final class ReplicaSeed implements Closeable {
 
     /**
      * Opens the received files as a log, which also builds the indexes, and verifies every CRC. The source may have
-     * read damaged data from its disk, and opening alone reads only headers.
+     * sent damaged data from its disk. Opening the log would not detect that, because it reads only headers.
      */
     private void check(Path received, SeedManifest manifest, BooleanSupplier wanted) throws IOException {
         if (manifest.files().size() < 2) {

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  *
- * @param number increases with each transaction of the producer, so that a batch that arrives after the end of its
- *     transaction does not begin a new transaction
+ * @param number identifies the transaction, and increases with each transaction of the producer. It prevents a late
+ *     batch of an ended transaction from beginning a new one
  * @param marker the marker if the batch ends the transaction; null if the batch holds records of the transaction
  */
 public record TransactionPart(long number, @Nullable TransactionMarker marker) {}

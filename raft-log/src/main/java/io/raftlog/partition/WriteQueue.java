@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * the Raft log's lock and must not block; the writer thread writes all queued entries with one write and one fsync.
  *
  * <p>The partition log stores no Raft indexes, so it is aligned with the Raft log by offsets alone. An entry that
- * begins below the end of the partition log overwrites the existing tail. That tail holds either entries that
- * conflicted with a new leader's (Raft §5.3), or bytes that reached the disk before a crash while their Raft entry did
- * not. An entry that begins beyond the end would leave a gap, which is an error.
+ * begins below the end of the partition log overwrites the existing tail. That tail is obsolete: either its entries
+ * conflicted with a new leader's (Raft §5.3), or a crash lost its Raft entries. An entry that begins beyond the end
+ * would leave a gap, which is an error.
  *
  * <p>Thread-safe; {@link #flush} is called by one thread at a time.
  */
@@ -38,9 +38,12 @@ final class WriteQueue {
     private final ArrayDeque<Pending> queue = new ArrayDeque<>();
     /** End offset of the log including queued entries. */
     private long endOffset;
-    /** The Raft index of the last queued entry, or of the entry before a later truncation; -1 at first. */
+    /** The Raft index of the last queued entry; -1 at first. A truncation lowers it to the last remaining entry. */
     private long lastIndex = -1;
-    /** The Raft index of the last dequeued entry, or of the entry before the last dequeued truncation; -1 at first. */
+    /**
+     * The Raft index of the last dequeued entry; -1 at first. Dequeuing a truncation lowers it to the last remaining
+     * entry.
+     */
     private long taken = -1;
     /**
      * Whether the next entry may overwrite the tail of the log, which is allowed only after opening and after a
@@ -59,8 +62,9 @@ final class WriteQueue {
     }
 
     /**
-     * Sets the end offset once all entries of the Raft log are applied. Any bytes beyond that offset were left by a
-     * crash. Does nothing if there is a later entry: this replica was deposed, and the entry is from the next leader.
+     * Sets the end offset when this replica begins to lead and has applied its whole Raft log. Any bytes beyond that
+     * offset were left by a crash. Does nothing if an entry after {@code appliedIndex} has arrived, because that entry
+     * is from a newer leader.
      */
     synchronized void settleEnd(long appliedIndex, long offset) {
         if (lastIndex <= appliedIndex) {
@@ -99,7 +103,7 @@ final class WriteQueue {
                         + ", but the partition log ends at " + end + ": bytes are missing");
             }
             if (command.baseOffset() < end) {
-                // Only the first entry after a truncation can overwrite, so no earlier entry is waiting to be written.
+                // The group is empty here, because only the first entry after a truncation can overwrite.
                 replaceFrom(command.baseOffset(), end, next.index());
             }
             if (!group.isEmpty()
@@ -122,8 +126,8 @@ final class WriteQueue {
 
     /**
      * Dequeues the entries up to {@code index}. The same index can be in the queue twice, before and after a
-     * truncation. Ratis flushes earlier writes before it truncates, so dequeuing stops at a truncation that follows a
-     * dequeued entry.
+     * truncation. {@code index} then means the earlier entry, because Ratis flushes before it truncates. So once an
+     * entry was dequeued, this method stops at the next truncation.
      */
     private synchronized List<Pending> takeUpTo(long index) {
         var result = new ArrayList<Pending>();

@@ -37,18 +37,25 @@ public interface ClusterNodes {
     /** The Raft group from which this node learns of other nodes. Its members count as nodes of the cluster. */
     Optional<UUID> metadataGroup();
 
-    /** The cluster generation, which each recovery from a lost majority raises. Each handshake carries it. */
+    /**
+     * Returns the cluster generation, which increases with each recovery from a lost majority. It is sent in every
+     * handshake.
+     */
     default long generation() {
         return 0;
     }
 
     /**
-     * Called when an outgoing connection reaches the expected node of this cluster, before {@link #refusal}. This
-     * generation is more trustworthy than that of an incoming connection, because this node chose the address.
+     * Called when an outgoing connection reaches the expected node of this cluster, before {@link #refusal}. The
+     * generation that the peer reports here is more trustworthy than one from an incoming connection, because this node
+     * chose the address.
      */
     default void reached(int nodeId, long generation) {}
 
-    /** Returns why a node of this generation is fenced, or empty if it is not. Its connections are then closed. */
+    /**
+     * Returns why a node with the given cluster generation is fenced, or empty if it is not. The connections of a
+     * fenced node are closed.
+     */
     default Optional<String> refusal(int nodeId, long generation) {
         return Optional.empty();
     }

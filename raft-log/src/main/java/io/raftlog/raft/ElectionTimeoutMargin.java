@@ -1,12 +1,15 @@
 package io.raftlog.raft;
 
 /**
- * Extends the election timeout when many groups hold elections at once. When a node fails, all groups that it led
- * compete for the same CPUs, and with the normal timeout new candidates would depose leaders that were just elected.
+ * Extends the election timeout when many groups hold elections at once. When a node fails, the elections of all groups
+ * that it led compete for the same CPUs. With the normal timeout, new candidates would depose leaders that were just
+ * elected.
  */
 public final class ElectionTimeoutMargin {
     private static final long PER_GROUP_MS = 15;
-    /** Caps the margin, so that groups that cannot elect a leader do not delay the elections of other groups. */
+    /**
+     * The maximum extension. Without it, groups that stay leaderless would keep delaying the elections of other groups.
+     */
     private static final long MAX_MS = 1_000;
 
     private ElectionTimeoutMargin() {}

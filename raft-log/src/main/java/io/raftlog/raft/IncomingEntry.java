@@ -3,7 +3,7 @@ package io.raftlog.raft;
 import java.nio.ByteBuffer;
 
 /**
- * An entry with a command that a leader has sent, before this replica appends it to its Raft log.
+ * A command entry that this replica has received from a leader, but has not yet appended to its Raft log.
  *
  * @param data the entry's data; empty if it has none
  */

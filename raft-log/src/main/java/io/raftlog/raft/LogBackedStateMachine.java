@@ -35,8 +35,8 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
     }
 
     /**
-     * Called when an entry is appended to this replica's Raft log, before its commit. Queues its data for the next
-     * flush.
+     * Called when an entry is appended to this replica's Raft log, before it is committed. Queues the entry's data for
+     * the next flush.
      */
     void write(EntryPosition position, ByteBuffer command, List<ByteBuffer> data);
 

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * The Raft port, for all traffic between nodes that is not Raft's own: heartbeats, pre-votes, seeds and queries. This
+ * Carries the traffic on the Raft port other than Raft's own messages: heartbeats, pre-votes, seeds and queries. This
  * traffic never shares a connection with appends, so neither delays the other. All calls to a node share one
  * connection, and each stream has its own.
  *
@@ -22,7 +22,7 @@ public interface PeerPort {
      * @param name identifies the method on the wire
      * @param requests parses the messages of the node that calls or opens the stream
      * @param responses parses the messages of the node that serves the method
-     * @param membersOnly whether the method is refused to a node that the serving node does not know
+     * @param membersOnly whether the serving node refuses callers that it does not know as nodes of the cluster
      */
     record Method<Q extends Message, R extends Message>(
             String name, Parser<Q> requests, Parser<R> responses, boolean membersOnly) {
@@ -45,7 +45,7 @@ public interface PeerPort {
      * <p>Confined to one thread, except {@link #close}, which makes a blocked method fail.
      */
     interface Stream<S, R> extends Closeable {
-        /** Sends a message. Blocks while the other node does not read. */
+        /** Sends a message. Blocks if the other node is not reading (backpressure). */
         void send(S message) throws IOException;
 
         /**

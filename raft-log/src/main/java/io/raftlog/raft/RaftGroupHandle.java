@@ -33,9 +33,9 @@ public interface RaftGroupHandle {
     CompletableFuture<Void> readBarrier();
 
     /**
-     * Notifies the other replicas that the entries up to {@code index}, inclusive, are committed, as soon as they have
-     * these entries on disk. Without this call they learn of the commit with the next entry or heartbeat (Raft §5.3).
-     * Does nothing if this node does not lead.
+     * Notifies the followers that the entries up to {@code index}, inclusive, are committed. Each follower is notified
+     * as soon as it has these entries on disk. Without this call, followers learn of the commit with the next entry or
+     * heartbeat (Raft §5.3). Does nothing if this node does not lead.
      *
      * @param index the index of an entry that this node has applied
      */

@@ -13,8 +13,8 @@ import java.time.Duration;
  * @param checkpointInterval time after which a checkpoint is taken if the group has applied anything since the last one
  * @param lagBytes how much of the Raft log before the checkpoint is kept for members that lag or are down. A member has
  *     to be seeded if it lags further, or if it lacks entries whose data is due for deletion
- * @param heapBytes the heap for all partition replicas of the node. While it is scarce, their Raft logs get smaller
- *     files and keep less than {@code lagBytes}
+ * @param heapBytes the heap budget for all partition replicas of the node. When the budget runs low, the Raft logs use
+ *     smaller files and keep less than {@code lagBytes}
  */
 public record RaftLogPolicy(int segmentBytes, Duration checkpointInterval, long lagBytes, long heapBytes) {
     /**
@@ -42,8 +42,8 @@ public record RaftLogPolicy(int segmentBytes, Duration checkpointInterval, long 
     }
 
     /**
-     * Returns the amount of entry data, stored in the state machine's files, after which the Raft log rolls to a new
-     * file.
+     * Returns the bytes of entry data after which the Raft log rolls to a new file. The data itself is stored in the
+     * state machine's files.
      */
     public long segmentDataBytes() {
         return (long) DATA_PER_HEADER_BYTE * segmentBytes;

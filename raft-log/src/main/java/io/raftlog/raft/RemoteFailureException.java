@@ -2,7 +2,7 @@ package io.raftlog.raft;
 
 import java.io.IOException;
 
-/** The other node has received the call and failed; the outcome is unknown. */
+/** Thrown when another node has received a call but failed to handle it. The call may still have taken effect. */
 public final class RemoteFailureException extends IOException {
     private static final long serialVersionUID = 1;
 

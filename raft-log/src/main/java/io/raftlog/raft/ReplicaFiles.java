@@ -26,7 +26,7 @@ public interface ReplicaFiles {
     Path directory();
 
     /**
-     * Compares the data of an entry after the checkpoint with its command.
+     * Checks that an entry's stored data matches the entry's command. Called only for entries after the checkpoint.
      *
      * @return a description of the mismatch; empty if the data matches
      */

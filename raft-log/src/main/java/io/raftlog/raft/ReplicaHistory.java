@@ -5,8 +5,8 @@ package io.raftlog.raft;
  */
 public enum ReplicaHistory {
     /**
-     * The replica has never been opened on this node. It cannot have lost entries, so its vote counts although its log
-     * is empty.
+     * The replica has never been opened on this node. It cannot have lost entries, so it may vote even with an empty
+     * log.
      */
     NEW,
     /**

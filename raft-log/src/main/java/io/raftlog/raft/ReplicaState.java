@@ -3,7 +3,8 @@ package io.raftlog.raft;
 import java.util.Set;
 
 /**
- * The Raft state of a local replica, from which a recovery decides whether its group has a quorum.
+ * The Raft state of a local replica. A recovery from a lost majority uses it to decide whether the replica's group has
+ * a quorum.
  *
  * <p>Immutable.
  *

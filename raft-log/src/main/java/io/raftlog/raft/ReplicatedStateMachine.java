@@ -69,8 +69,8 @@ public interface ReplicatedStateMachine {
 
     /**
      * Captures the current state as a checkpoint, which the caller then writes. Must be fast, because it blocks the
-     * apply thread. Returns empty if nothing was applied yet, or if the state machine does not support checkpoints, in
-     * which case its Raft log is never purged.
+     * apply thread. Returns empty if nothing was applied yet, or if the state machine does not support checkpoints.
+     * Without checkpoints, the Raft log is never purged.
      */
     default Optional<Checkpoint> checkpoint() {
         return Optional.empty();
@@ -84,8 +84,8 @@ public interface ReplicatedStateMachine {
     default void purged(Iterator<ByteBuffer> commands) {}
 
     /**
-     * Whether the state machine has data that it can delete only after its entries were purged from the Raft log. If
-     * so, the log is purged sooner.
+     * Whether the state machine wants to delete data, but must wait until the data's entries are purged from the Raft
+     * log. If so, the log is purged sooner.
      */
     default boolean awaitsPurge() {
         return false;
@@ -130,8 +130,8 @@ public interface ReplicatedStateMachine {
     }
 
     /**
-     * Whether the {@link #restored} state is a seed from another node, in which case the local Raft log may end before
-     * that state.
+     * Whether the {@link #restored} state is a seed from another node. If so, the local Raft log may end before the
+     * seed's last entry.
      */
     default boolean restoredFromSeed() {
         return false;

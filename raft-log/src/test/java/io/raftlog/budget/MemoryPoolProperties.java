@@ -12,7 +12,10 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Drives a pool with simulated requests. The test runs the pool's checks, so there is no clock. */
+/**
+ * Drives a pool with simulated requests. The test triggers the pool's periodic stall checks itself, so it needs no
+ * clock.
+ */
 class MemoryPoolProperties {
     private static final int MIB = 1 << 20;
     private static final int CAPACITY = 16 * MIB;
@@ -67,7 +70,10 @@ class MemoryPoolProperties {
         }
     }
 
-    /** Some callers stall for good, at any point. The others send a quarter of their request between two checks. */
+    /**
+     * Some callers stall for good, at any point. The other callers send a quarter of their request between two of the
+     * pool's stall checks.
+     */
     @Property(tries = 100, seed = "1")
     void theBoundHoldsAndEveryCallerThatKeepsSendingIsServed(@ForAll long seed) {
         var random = new Random(seed);

@@ -17,7 +17,7 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Compares a pool with a list that is sorted for each eviction. */
+/** Compares a pool with a simple model, which sorts a list to choose each eviction victim. */
 class SlotPoolProperties {
     private static final int LIMIT = 16;
     private static final int PER_ADDRESS = 8;
@@ -97,7 +97,7 @@ class SlotPoolProperties {
                 .count();
     }
 
-    /** Such as a health probe beside a flood of scrapes. */
+    /** For example, a flood of metrics scrapes must not evict the connection of a health probe. */
     @Example
     void aFloodOfCompleteRequestsDoesNotEvictANewcomerOfAnotherAddress() throws UnknownHostException {
         var pool = new SlotPool("connections", LIMIT, LIMIT, () -> 0);

@@ -9,7 +9,7 @@ class CompactionPolicyTest {
     private static final long NOW = 10_000;
     private static final CompactionPolicy HALF_DIRTY = new CompactionPolicy(1_000, 0, Long.MAX_VALUE, 0.5);
 
-    /** Three sealed segments of 100 bytes and the active one, each 1,000 ms younger than the previous one. */
+    /** Three sealed segments of 100 bytes, and the active segment. Their timestamps are 1,000 ms apart. */
     private static final List<SegmentInfo> SEGMENTS = List.of(
             new SegmentInfo(0, 10, 100, 6_000, 6_500, false),
             new SegmentInfo(10, 20, 100, 7_000, 7_500, false),

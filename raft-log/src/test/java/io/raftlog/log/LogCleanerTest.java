@@ -294,13 +294,16 @@ class LogCleanerTest {
         assertThat(KeyedLog.entries(log)).extracting(Entry::offset).containsExactly(1L, 2L);
     }
 
-    /** A seed or another replica may take the directory of a closed log, and the mark would not match its records. */
+    /**
+     * After a log is closed, a seed or a new replica may reuse its directory. A compaction mark written that late would
+     * not match the new records.
+     */
     @Test
     void aLogThatIsClosedAtAnyStepGetsNoCompactionMark() throws IOException {
         for (int step = 0; ; step++) {
             Path own = directory.resolve("step-" + step);
             PartitionLog log = PartitionLog.open(own, SETTINGS, disk);
-            // A batch that is read on a bulk thread, and that compaction does not change.
+            // Write a batch so large that the cleaner reads it in a separate task. Compaction does not change it.
             put(log, "a", "v".repeat(RecordBatch.DEFAULT_MAX_BYTES));
             log.roll();
             int[] tasksBeforeClose = {step};

@@ -28,7 +28,7 @@ final class LogLedger {
     private final Random random;
     private PartitionLog log;
 
-    /** The expected content of the log if nothing is lost. During a truncation it is still the content from before. */
+    /** The expected content of the log if nothing is lost. It is updated only after a truncation has completed. */
     private final List<Batch> written = new ArrayList<>();
     /** The number of batches at the start of {@link #written} that must survive a crash. */
     private int flushed;

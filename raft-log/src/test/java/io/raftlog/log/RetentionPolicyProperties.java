@@ -54,7 +54,7 @@ class RetentionPolicyProperties {
         }
     }
 
-    /** Whether each segment has expired, or has no timestamp and precedes an expired segment. */
+    /** Whether each segment in {@code first} has expired, or has no timestamp and precedes an expired segment. */
     private static boolean oldEnough(List<SegmentInfo> first, List<SegmentInfo> deleted, long retentionMs) {
         return retentionMs >= 0
                 && first.stream().allMatch(each -> isOld(each, retentionMs))

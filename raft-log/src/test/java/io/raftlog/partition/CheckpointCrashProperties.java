@@ -27,7 +27,8 @@ import net.jqwik.api.constraints.IntRange;
 
 /**
  * Tests a replica on a disk that loses unforced changes in a crash, which may happen between any two operations. The
- * Raft log is modelled by Ratis' guarantee alone: an entry is present from the flush of its data until it is purged.
+ * model of the Raft log has only what Ratis guarantees: an entry is present from the time its data is flushed until it
+ * is purged.
  */
 class CheckpointCrashProperties {
     private static final Path DIRECTORY = Path.of("/partition");

@@ -10,7 +10,7 @@ import java.util.Map;
 
 /**
  * Checks in a simulation that no producer expires too early. Requests are in flight for less than the expiration time,
- * so no retry of an expired producer can be appended twice.
+ * so a retry always arrives while the partition can still deduplicate it.
  */
 final class ExpirationChecker {
     /** Maximum time, in steps, that a request may be in flight. */

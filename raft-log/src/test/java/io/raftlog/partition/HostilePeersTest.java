@@ -62,8 +62,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sends forged messages to a real replica of a partition on node 3. The other nodes have no replica, and only lend
- * their Raft ports. Node 2 plays the leader.
+ * Sends forged messages to a real replica of a partition on node 3. The other nodes have no replica, and the test only
+ * sends through their transports. Node 2 plays the leader.
  */
 class HostilePeersTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -100,8 +100,8 @@ class HostilePeersTest {
     @Test
     void messagesThatWouldHaltTheReplicaAreRefusedAndLeaveNoTrace() throws Exception {
         followLeader();
-        // Entry 1 stays uncommitted at first, and is applied afterwards: the end offset comes from the log or the
-        // state.
+        // Test with entry 1 first uncommitted, then applied. The replica takes its end offset from the Raft log in the
+        // first case, and from its state in the second.
         assertAccepted(append(LEADER, 0, records(1, 0)).setLeaderCommit(0));
         assertRefused(append(LEADER, 1, records(2, 0)), "does not begin at the end");
         assertAccepted(append(LEADER, 1));
@@ -135,14 +135,15 @@ class HostilePeersTest {
         assertRefusedEntry(configuration(2, List.of(peer("x", "127.0.0.1:1"))), "invalid id");
         assertRefusedEntry(configuration(2, List.of(peer("n2", "nowhere"))), "invalid address");
         assertRefusedEntry(configuration(2, Collections.nCopies(2, peer("n2", "127.0.0.1:1"))), "duplicate");
-        // Ratis skips an entry that it has, so the next entry must follow the stored one.
+        // Ratis ignores a resent entry 2, so entry 3 must be checked against the stored entry 2, not against the resent
+        // one.
         assertAccepted(append(LEADER, 1, command(2, encode(new Barrier(TERM)))).setLeaderCommit(1));
         assertRefused(append(LEADER, 1, records(2, 1), records(3, 2)), "does not begin at the end");
         assertRefused(
                 append(LEADER, 2).addAllEntries(Collections.nCopies(200_000, LogEntryProto.getDefaultInstance())),
                 "too many fields");
         assertRefused(install(LEADER).clearNotification(), "not in chunks");
-        // A correct leader sends this while it is being removed.
+        // This configuration omits the sender. That is legal: a leader sends it while being removed from the group.
         var withoutLeader = install(LEADER)
                 .setNotification(InstallSnapshotRequestProto.NotificationProto.getDefaultInstance())
                 .setLastRaftConfigurationLogEntryProto(configuration(9, List.of(peer("n1", "127.0.0.1:1"))));
@@ -188,7 +189,9 @@ class HostilePeersTest {
                 .isInstanceOf(IOException.class);
     }
 
-    /** The replica has missed the registration of the leader, and can learn of it only from that leader. */
+    /**
+     * The replica has missed the entry that registered the leader's node, and only that leader can send it the entry.
+     */
     @Test
     void aMetadataReplicaWithoutALeaderFollowsOneUnknownNode() throws Exception {
         node(VICTIM).addGroup(GROUP, members);
@@ -202,7 +205,10 @@ class HostilePeersTest {
                 append(OTHER_UNKNOWN_NODE, 1).setLeaderTerm(TERM + 1), OTHER_UNKNOWN_NODE, "not a node of the cluster");
     }
 
-    /** A replica that restarts while it joins finds itself in no configuration, and starts without an election timer. */
+    /**
+     * A replica that restarts while it joins is not in its own Raft configuration, and starts without an election
+     * timer.
+     */
     @Test
     void aMetadataReplicaOutsideItsConfigurationFollowsUnknownNodes() throws Exception {
         metadataGroup = Optional.of(GROUP);

@@ -133,7 +133,7 @@ class LargestEntriesTest {
         return entries() - before;
     }
 
-    /** {@code count} batches of a new producer, with a total size of {@code bytes}. */
+    /** Returns {@code count} batches of a new producer, with a total size of {@code bytes}. */
     private List<ByteBuffer> batches(int count, int bytes) {
         producers++;
         List<ByteBuffer> batches = new ArrayList<>();

@@ -81,7 +81,7 @@ class LeaderEpochProperties {
                 @Override
                 public void write(Collection<EpochEntry> epochs) {}
             };
-            // A scheduler that was not started drops its tasks.
+            // The scheduler is never started, so it drops the cache's background tasks.
             return new LeaderEpochFileCache(new TopicPartition("t", 0), unwritten, new KafkaScheduler(1));
         } finally {
             Files.delete(file);

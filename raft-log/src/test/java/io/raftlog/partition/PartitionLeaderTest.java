@@ -127,7 +127,7 @@ class PartitionLeaderTest {
         await().until(() -> !group.held.isEmpty());
         group.commitNext();
 
-        // The timer's thread may still be attaching its callback to the proposal.
+        // Wait for the result, because the timer's thread may still be attaching its callback to the proposal.
         assertThat(first).succeedsWithin(DEADLINE).isEqualTo(appended(100));
         assertThat(second).succeedsWithin(DEADLINE).isEqualTo(appended(101));
     }

@@ -81,7 +81,10 @@ class ProposalPacerTest {
         pacer.settled();
     }
 
-    /** Simulates a single core that processes entries sequentially, shared by leaders with one entry in flight each. */
+    /**
+     * Simulates a single core that processes entries sequentially. Several leaders share it, each with one entry in
+     * flight.
+     */
     private static final class Machine {
         private static final long STEP = TimeUnit.MICROSECONDS.toNanos(100);
         /**

@@ -181,7 +181,10 @@ class PurgedRaftLogTest {
         assertThat(Batches.read(fetched.batches())).first().asString().startsWith(first + "=");
     }
 
-    /** The Raft log must be purged even if its file has only a few entries, because their data may be large. */
+    /**
+     * The Raft log must be purged even if it has only a few entries, because those entries may keep large segments from
+     * being deleted.
+     */
     @Test
     void segmentsBelowTheLogStartAreDeletedEverywhereInAnIdleTopic() throws Exception {
         appendMany(10);

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Slow("three Raft servers")
 class RaftLogMemoryTest {
-    /** Enough for about fifty entries. No other setting of the policy would ever purge one. */
+    /**
+     * A heap budget for about fifty Raft entries. The policy's other limits are so high that only this budget causes a
+     * purge.
+     */
     private static final long HEAP_BYTES = NodeBudgets.IDLE_REPLICA_BYTES + 30_000;
 
     private static final RaftLogPolicy POLICY = new RaftLogPolicy(1 << 20, Duration.ofDays(1), 4 << 20, HEAP_BYTES);
@@ -31,7 +34,8 @@ class RaftLogMemoryTest {
                         return cluster.replica(leader).firstReplicatedOffset() > 1;
                     });
 
-            // Without the bound, a file has thousands of entries, and the member keeps several files alive.
+            // Without the heap budget, the first purge would come only after several Raft log files, each with
+            // thousands of entries, because the stopped member needs them.
             assertThat(cluster.replica(leader).status().orElseThrow().highWatermark())
                     .isLessThan(5_000);
             assertThat(cluster.halts()).isEmpty();

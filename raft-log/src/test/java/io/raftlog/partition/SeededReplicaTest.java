@@ -181,8 +181,8 @@ class SeededReplicaTest {
         Path oldest = logFiles(leader).get(0);
         assertThat(logFiles(leader)).hasSizeGreaterThan(2);
 
-        // The entries are purged, so only seeding can encounter the corruption. The first seed is requested from the
-        // leader.
+        // Corrupt the leader's file, because the first seed is requested from the leader. Only seeding reads these
+        // bytes, because their Raft entries are purged.
         changeByte(oldest, RecordBatch.HEADER_BYTES + 4);
         cluster.start(lagging);
         cluster.awaitAllAt(appended);
@@ -283,7 +283,7 @@ class SeededReplicaTest {
         cluster.stop(lagging);
         int first = appended;
         appendMany(500);
-        // The third large entry starts a new file of the Raft log, so the one before can be purged.
+        // The third large entry starts a new file of the Raft log, so the previous file can be purged.
         appendLarge(3);
         await().until(() -> othersPurgedBeyond(lagging, first));
         return lagging;

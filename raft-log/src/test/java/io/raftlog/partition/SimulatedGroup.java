@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates three replicas that are constrained only by Raft's safety rules. Any electable replica may become leader at
- * any time, a deposed leader may keep acting as leader for a long time, message timing is up to the simulation, and one
- * node may be partitioned from the others.
+ * any time, and a deposed leader may keep acting as leader for a long time. The simulation controls message timing, and
+ * may partition one node from the others.
  */
 final class SimulatedGroup {
     private final List<SimulatedReplica> nodes = new ArrayList<>();

@@ -67,7 +67,7 @@ final class SimulatedReaders {
     /**
      * Number of records that would have been read and then lost if uncommitted records were returned.
      *
-     * @param log final the final log, which is equal on all replicas
+     * @param log the final log, which is equal on all replicas
      */
     int withheldAndTruncated(Map<Long, String> log) {
         Set<Map.Entry<Long, String>> gone = new HashSet<>(withheld);

@@ -70,7 +70,7 @@ final class SimulatedReplica implements RaftGroupHandle {
     List<Entry> log = new ArrayList<>();
     /** The entries that survive a restart. */
     final List<Entry> durable = new ArrayList<>();
-    /** Entries whose headers are being forced, at the same time as their data. */
+    /** The entries whose Raft log headers are being fsynced in parallel with their data. */
     private List<Entry> beingForced = List.of();
 
     private final Deque<Task> tasks = new ArrayDeque<>();

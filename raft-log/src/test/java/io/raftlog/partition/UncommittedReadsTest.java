@@ -114,7 +114,7 @@ class UncommittedReadsTest {
 
         assertThat(replica.largestTimestamp()).isPresent();
 
-        // Each read of the batch allocates a buffer of its size.
+        // Count reads by allocation: each read of the batch allocates a buffer of the batch's size.
         assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(3L * bytes);
     }
 

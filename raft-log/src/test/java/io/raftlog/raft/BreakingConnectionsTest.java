@@ -81,8 +81,8 @@ class BreakingConnectionsTest {
                 }
             }
 
-            // Stop breaking connections, because a follower whose backlog exceeds one connection's byte budget could
-            // never catch up.
+            // Stop breaking connections. Otherwise a follower could never catch up if its backlog is larger than a
+            // connection carries before it breaks.
             relays.forEach(BreakingRelay::heal);
             int total = submitted;
             await().untilAsserted(() -> {

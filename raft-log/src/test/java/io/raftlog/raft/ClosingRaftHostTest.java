@@ -61,7 +61,10 @@ class ClosingRaftHostTest {
         assertThat(machine.seen).containsExactly("last checkpoint", "flushed", "closed");
     }
 
-    /** The installation writes the members into the group's directory after it has asked for a seed. */
+    /**
+     * After requesting a seed, a snapshot installation writes the group's members to its directory, so the directory
+     * must still exist.
+     */
     @Test
     void aGroupIsDeletedOnlyAfterItsSnapshotInstallationInFlight() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(2);

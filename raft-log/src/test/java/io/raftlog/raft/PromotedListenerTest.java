@@ -39,8 +39,8 @@ class PromotedListenerTest {
     private Path folder;
 
     /**
-     * Ratis logs a configuration change to this logger while it holds the replica's lock, before it stops the new
-     * member's election timer.
+     * The test's hook for delaying a configuration change. Ratis logs the change here under the replica's lock, before
+     * it stops the new member's election timer.
      */
     private final Logger members = (Logger) LoggerFactory.getLogger(RaftServer.Division.class);
 

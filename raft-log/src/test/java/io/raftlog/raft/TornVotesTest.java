@@ -43,7 +43,8 @@ class TornVotesTest {
             for (int command = 0; command < COMMANDS - 1; command++) {
                 submit(hosts.get(command % hosts.size()), command);
             }
-            // Force elections in later terms, because in the first term the membership change writes the backup anyway.
+            // Force later elections, to test that voting itself writes the vote backup. In the first term, the
+            // membership change writes it anyway.
             elect(hosts.get(1));
             elect(hosts.get(2));
             submit(hosts.get(0), COMMANDS - 1);

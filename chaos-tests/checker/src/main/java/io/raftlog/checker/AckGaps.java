@@ -13,8 +13,8 @@ import java.util.Optional;
  *
  * <p>A gap lies between two acknowledgements, or at either end of the history. A leading gap lasts from the start of
  * the first completed send to the first acknowledgement. A trailing gap lasts from the start of the first send after
- * the last acknowledgement until the last send has failed. Sends that never returned do not cause a trailing gap, and
- * neither does a time in which the clients sent nothing.
+ * the last acknowledgement until the last send has failed. There is no trailing gap if the clients sent nothing more,
+ * or if none of their later sends returned.
  *
  * <p>Immutable.
  */
@@ -96,8 +96,8 @@ final class AckGaps {
     }
 
     /**
-     * Returns whether the send has completed. Returns false for a transaction that also polls, because its time may
-     * have been spent waiting for records.
+     * Returns whether the send has completed. Returns false for a transaction that also polls: it may have been waiting
+     * for records rather than for an acknowledgement.
      */
     private static boolean isCompletedSend(Operation send) {
         return send.completion() != null

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  * the last one counts too, if sends failed during that time (see {@link AckGaps}). Runs in O(n log n).
  *
  * <p>Time without a healthy majority does not count (see {@link MajorityTime}). A failed send ({@code fail}) counts
- * only if its error is one of the {@code unavailable_errors}, because a healthy cluster would return the other errors
- * too. Sends with {@code x.untimed} are ignored, because their client pauses between sends on purpose.
+ * only if its error is one of the {@code unavailable_errors}, because any other error can also come from a healthy
+ * cluster. Sends with {@code x.untimed} are ignored, because their client pauses between sends on purpose.
  */
 final class Availability implements Detector {
     @Override

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * The offset is observed by {@code committed} operations, called fetches below. Runs in O(n log n).
  *
  * <ul>
- *   <li>{@code commit-regress}: a fetch returned a lower offset, or none, although a commit or another fetch with a
- *       higher offset had completed before the fetch began, with no rewind in between
+ *   <li>{@code commit-regress}: a commit or fetch completed, and a later fetch returned a lower offset, or none. There
+ *       was no rewind in between
  *   <li>{@code phantom-commit}: a fetch returned an offset that no commit had requested by then; failed commits do not
  *       count
  * </ul>
@@ -75,11 +75,11 @@ final class CommittedOffsets implements Detector {
 
     /**
      * Finds responses whose offset is too low. A successful commit, or an earlier response, is a lower bound for every
-     * fetch that begins after it has completed. The bound is dropped if a rewind may have taken effect in between, that
-     * is, if the rewind had not completed when the commit began, and began before the fetch ended.
+     * fetch that begins after it has completed. The bound is dropped if a rewind overlaps the period from the start of
+     * the commit to the end of the fetch.
      *
-     * @param isLowerBound selects the responses that may serve as lower bounds. Excluding a wrong response keeps it from
-     *     causing further findings
+     * @param isLowerBound selects the responses that may serve as lower bounds. A wrong response should be excluded, or
+     *     it would make correct responses look too low
      */
     private static Stream<Finding> regressions(
             GroupPartition partition,
@@ -133,8 +133,8 @@ final class CommittedOffsets implements Detector {
     }
 
     /**
-     * Tracks the two latest end times of the rewinds. The second is needed because a rewind is itself a commit, and
-     * must not be compared with its own end time.
+     * Tracks the two latest end times of the rewinds. A rewind is itself a commit. When the rewind that ends last is
+     * checked against the other rewinds, the second latest time is needed.
      */
     private static final class RewindEnds {
         private long last = Long.MIN_VALUE;

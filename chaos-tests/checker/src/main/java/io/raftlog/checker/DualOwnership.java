@@ -85,8 +85,8 @@ final class DualOwnership implements Detector {
     }
 
     /**
-     * Finds overlapping tenures. Each tenure is compared with only one of the earlier tenures of other processes: the
-     * one that ends last.
+     * Finds overlapping tenures (periods of ownership). Among the earlier tenures of other processes, only the one that
+     * ends last needs to be checked for an overlap.
      */
     private static Stream<Finding> overlaps(Ownership ownership, List<Tenure> tenures) {
         tenures.sort(Comparator.comparingLong(Tenure::from));

@@ -37,10 +37,10 @@ import org.jspecify.annotations.Nullable;
  *       that the input is not committed
  * </ul>
  *
- * <p>Only transactions with {@code x.from}, which lists the input of each send as {@code [key,offset]}, are checked. An
- * input counts as committed if a successful transaction polled it and committed a higher offset ({@code x.commit}). It
- * also counts as committed if the last {@code committed} operation of the group {@code x.g} returned a higher offset,
- * which covers transactions with an unknown outcome.
+ * <p>Only transactions with the field {@code x.from} are checked. The field lists the input of each send as
+ * {@code [key,offset]}. An input counts as committed if a successful transaction polled it and committed a higher
+ * offset ({@code x.commit}). It also counts as committed if the last {@code committed} operation of the group
+ * {@code x.g} returned a higher offset. This second rule covers transactions with an unknown outcome.
  */
 final class ExactlyOnce implements Detector {
     private record Input(GroupPartition from, long offset) {}

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 
 /**
  * {@code inconsistent-offsets}: different values were acknowledged or read at the same offset, which is never allowed.
- * Reports one finding per offset. Runs in linear time, because the placements are sorted already.
+ * Reports one finding per offset. Runs in linear time, because the records of each partition are already sorted by
+ * offset.
  */
 final class InconsistentOffsets implements Detector {
     @Override

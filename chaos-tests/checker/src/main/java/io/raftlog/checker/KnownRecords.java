@@ -26,13 +26,14 @@ final class KnownRecords {
 
     static final KnownRecords NONE = new KnownRecords();
 
-    /** The observations that raised the highest known offset, keyed by offset. {@code byTime} has them by time. */
+    /**
+     * The observations that raised the highest known offset, keyed by offset. {@code byTime} holds the same
+     * observations, keyed by time.
+     */
     private final TreeMap<Long, Observation> highest = new TreeMap<>();
 
     private final TreeMap<Long, Observation> byTime = new TreeMap<>();
-    /**
-     * Maps the start time of each send to the earliest acknowledgement of any send that started at or after that time.
-     */
+    /** Maps the start time of each send to the earliest acknowledgement among that send and all later sends. */
     private final TreeMap<Long, Observation> bySend = new TreeMap<>();
 
     private KnownRecords() {}
@@ -96,7 +97,7 @@ final class KnownRecords {
         return Optional.ofNullable(bySend.higherEntry(time)).map(Map.Entry::getValue);
     }
 
-    /** The highest offset that was known before this time. */
+    /** The highest offset that was known before {@code time}. */
     OptionalLong highestBefore(long time) {
         Map.Entry<Long, Observation> before = byTime.lowerEntry(time);
         return before == null

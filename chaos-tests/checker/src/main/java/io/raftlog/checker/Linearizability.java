@@ -16,10 +16,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Checks that each partition is linearizable. An operation must not be ordered before another one that had completed
- * before it began. A violation is reported as {@code realtime-inversion} for a send, and as {@code stale-end-offset}
- * for an end offset query ({@code end}). No search is needed, because the offsets define the order: an append at offset
- * o has position 2o + 1, and an end offset e has position 2e. Transactional sends are ignored, because their commit
+ * Checks that each partition is linearizable. If operation A completed before operation B began, B must not be ordered
+ * before A. A violation is reported as {@code realtime-inversion} for a send, and as {@code stale-end-offset} for an
+ * end offset query ({@code end}). No search is needed, because the offsets define the order: an append at offset o has
+ * position 2o + 1, and an end offset e has position 2e. Transactional sends are ignored, because their commit
  * determines their order. Runs in O(n log n).
  *
  * <p>A send with an unknown outcome is placed at the offset at which its value was read. It must follow the operations

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 /**
  * Detects {@code poll-skip} and {@code nonmonotonic-poll}: a poll does not continue right after the last record of the
  * process's previous successful poll, although the assignment is unchanged. A poll that failed or has an unknown
- * outcome does not move the position. Members of consumer groups, which other detectors cover, and partitions in
- * {@code x.rebalance} are not checked. Takes logarithmic time for each partition of each poll.
+ * outcome does not move the position. Partitions in {@code x.rebalance} are not checked. Members of consumer groups are
+ * left to other detectors. Takes logarithmic time for each partition of each poll.
  */
 final class OrderBetweenPolls implements Detector {
     @Override

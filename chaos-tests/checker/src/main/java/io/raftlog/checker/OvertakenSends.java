@@ -20,9 +20,9 @@ import java.util.stream.Stream;
  * first and the third, but not the second. A non-idempotent producer would retry the second request, which would
  * reorder its records. Takes time proportional to the number of sends times the number of leader epochs.
  *
- * <p>Faults reorder the records of a non-idempotent producer in any cluster. A missing request is therefore allowed if
- * the later request used another connection, if the leader epoch changed between the two appends ({@code x.epochs} of
- * the final scan), or if the request was rejected with {@code STORAGE_FULL}.
+ * <p>No cluster can keep the records of a non-idempotent producer in order during faults. The second request may
+ * therefore be missing if the third used another connection, or if the leader epoch changed in between
+ * ({@code x.epochs} of the final scan). It may also be missing if it was rejected with {@code STORAGE_FULL}.
  */
 final class OvertakenSends implements Detector {
     private record Pipeline(long connection, String key) {}

@@ -17,7 +17,10 @@ final class ReadSteps {
         NEXT,
         SKIP,
         BACK,
-        /** One of the two records is not in the partition's order, which another detector reports. */
+        /**
+         * One of the two records is missing from the partition's {@code OffsetOrder}. Another detector reports that
+         * anomaly.
+         */
         UNKNOWN
     }
 
@@ -46,7 +49,7 @@ final class ReadSteps {
                 : index;
     }
 
-    /** Whether the record is in the partition's order. */
+    /** Whether the partition's {@code OffsetOrder} contains the record. */
     static boolean isOrdered(PartitionFacts partition, Read read) {
         return partition.order().index(read.offset()).isPresent();
     }

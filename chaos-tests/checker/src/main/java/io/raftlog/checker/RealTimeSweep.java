@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds violations of real-time order: X completed before Y began, but Y has a lower position than X.
  *
- * <p>No search for longer cycles is needed. Positions are a total preorder, and real time is an interval order, so
- * every cycle in their union contains such a pair X, Y. If there is no such pair, some order of all operations agrees
- * with both. For each Y, it is enough to check the X with the highest position. Sorting takes O(n log n).
+ * <p>Checking pairs is enough. Positions form a total preorder, and real time forms an interval order. Any longer cycle
+ * through these two orders therefore contains a violating pair X, Y. Without such a pair, the operations have a
+ * sequence that respects both orders. For each Y, it is enough to check the X with the highest position. Sorting takes
+ * O(n log n).
  */
 final class RealTimeSweep {
     /** An operation, and the position of its effect. */

@@ -18,14 +18,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects {@code realtime-lag}: a poll returned no records for a partition, although a record beyond the consumer's
- * position had been observed more than {@code lag_bound} before the poll began. Polls are checked only after the last
- * fault, and only if the bound is set. Takes logarithmic time per poll and assigned partition.
+ * position existed. Some client had observed that record more than {@code lag_bound} before the poll began. Polls are
+ * checked only after the last fault, and only if the bound is set. Takes logarithmic time per poll and assigned
+ * partition.
  *
  * <ul>
  *   <li>A poll that returned no records at all is always checked, because it had no reason to omit the partition.
  *   <li>A poll that returned records of other partitions may have reached its size limit, or returned early. It is
- *       reported only if the process has polled for longer than the bound since the record was observed, and each of
- *       these polls was caught up in the partitions that it returned.
+ *       reported only if the process has polled for longer than the bound since the record was observed. In addition,
+ *       each of these polls must have caught up in the partitions that it returned.
  *   <li>The start position in a newly assigned partition is unknown. Once the process has polled for longer than the
  *       bound, it is assumed to have a position, and must receive all records that are sent afterwards.
  * </ul>
@@ -38,7 +39,10 @@ final class RealtimeLag implements Detector {
 
     /** The polling state of one process. Its positions are kept in {@link ReadPositions}. */
     private static final class Reader {
-        /** The start times of the process's latest complete polls (see {@code isComplete}). */
+        /**
+         * The start times of the process's latest complete polls. A poll is complete if it caught up in every partition
+         * that it returned.
+         */
         final List<Long> completePolls = new ArrayList<>();
         /**
          * The assigned partitions that have returned no records yet. Each maps to the time by which the process had
@@ -48,7 +52,7 @@ final class RealtimeLag implements Detector {
 
         long assigned;
 
-        /** The start time of the first complete poll that began after this time. */
+        /** The start time of the first complete poll that began after {@code time}. */
         Optional<Long> firstAfter(long time) {
             int low = 0;
             int high = completePolls.size();
@@ -178,8 +182,8 @@ final class RealtimeLag implements Detector {
         }
 
         /**
-         * Whether the poll is complete: in each partition for which it returned records, it reached the highest offset
-         * that was known when it began.
+         * Whether the poll caught up in every partition that it returned. Catching up means reaching the highest offset
+         * that was known when the poll began.
          */
         private boolean isComplete(Operation poll) {
             return poll.polls().stream()

@@ -21,10 +21,10 @@ import java.util.stream.Stream;
  * existed. The check applies to single-member groups that commit their position and record their
  * {@code auto.offset.reset} in {@code x.reset}. Runs in O(n log n).
  *
- * <p>A member may skip deleted records. The log start offset never decreases, so the first {@code begin} after a commit
- * returns an upper bound for the log start offset at the time of the commit. A commit without a later {@code begin} is
- * not checked. With {@code latest}, the member may skip any record if the group had no committed offset, or one below
- * the log start offset.
+ * <p>A member may skip deleted records. A {@code begin} operation returns the log start offset, which never decreases.
+ * The first {@code begin} after a commit therefore shows which records may have been deleted before the commit. A
+ * commit without a later {@code begin} is not checked. With {@code latest}, the member may skip any record if the group
+ * had no committed offset, or one below the log start offset.
  */
 final class ResumeSkips implements Detector {
     private static final long NO_OFFSET = -1;

@@ -34,8 +34,8 @@ import java.util.stream.Stream;
  */
 final class SendOrder implements Detector {
     /**
-     * A send, with the indexes of its value's first and last offset in the partition's order. When two sends are
-     * compared, the earlier send uses {@code first} and the later send uses {@code last}.
+     * A send, with the indexes of the first and the last copy of its value in the partition's {@code OffsetOrder}. When
+     * two sends are compared, the earlier send uses {@code first} and the later send uses {@code last}.
      */
     private record Placed(Operation operation, MicroOp.Write write, int first, int last) {}
 

@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 
 /**
  * Detects {@code stuck}: an operation never returned. It is reported if the history continues for longer than
- * {@code return_within} (by default {@code max_gap}) after the operation began and after the last fault. An operation
- * is ignored if its process began another one, because then the recorder only missed its completion. Runs in O(n log
- * n).
+ * {@code return_within} (by default {@code max_gap}). This time counts from the start of the operation or from the last
+ * fault, whichever is later. An operation is ignored if its process began another one, because then the recorder only
+ * missed its completion. Runs in O(n log n).
  */
 final class StuckOperations implements Detector {
     @Override

@@ -34,7 +34,7 @@ final class TopicRegister {
     }
 
     /**
-     * An operation on the name.
+     * An operation on the topic name that is being checked.
      *
      * @param id the topic id that was created, deleted or described; empty if it is unknown, or if {@code describe}
      *     found no topic
@@ -63,8 +63,8 @@ final class TopicRegister {
     }
 
     /**
-     * The ids that were seen but that no {@code create} returned. A {@code create} with an unknown outcome may have
-     * produced them.
+     * Returns the topic ids that were observed, although no {@code create} returned them. Such an id may come from a
+     * {@code create} with an unknown outcome.
      */
     private static List<String> unclaimedIds(List<Step> steps) {
         var seen = new LinkedHashSet<String>();
@@ -92,7 +92,8 @@ final class TopicRegister {
         }
         long firstEnd = firstEnd(state.done());
         if (firstEnd == Long.MAX_VALUE) {
-            // All successful operations are linearized. The remaining ones need not have taken effect.
+            // All successful operations are linearized. The remaining operations have an unknown outcome, and need not
+            // have taken effect.
             return true;
         }
         for (int n = state.done().nextClearBit(0);

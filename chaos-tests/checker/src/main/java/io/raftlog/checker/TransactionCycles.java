@@ -26,8 +26,8 @@ import java.util.stream.Stream;
  * is reported once, under the first of these names that applies. Write cycles (G0) are allowed, so the graph has no
  * write-write edges. Runs in time linear in the edges, and in O(n log n) for real-time order.
  *
- * <p>Reads of a transaction's own writes, and reads that precede the send, create no edges. Other detectors report
- * them.
+ * <p>A read creates no edge if it returns the transaction's own write, or if it precedes the send. Other detectors
+ * report such reads.
  */
 final class TransactionCycles implements Detector {
     @Override

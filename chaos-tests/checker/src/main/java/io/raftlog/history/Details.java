@@ -55,7 +55,10 @@ public final class Details {
         return NONE.with(name, json);
     }
 
-    /** A copy with one more detail; {@code json} consists of maps, lists, strings, numbers and booleans. */
+    /**
+     * Returns a copy with one more detail. The value {@code json} may consist of maps, lists, strings, numbers and
+     * booleans.
+     */
     public Details with(String name, Object json) {
         Map<String, @Nullable Object> more = fields();
         more.put(name, PlainJson.copy(json));

@@ -14,7 +14,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one event from JSON, in the recorded form or the short form.
+ * Reads one event from JSON, either in the recorded form (an object) or in the short form (an array).
  *
  * <p>Confined to one thread.
  */
@@ -265,7 +265,7 @@ final class EventReader {
 
     private List<String> keys() throws IOException {
         if (in.currentToken() == JsonToken.START_OBJECT) {
-            // The object form maps each key to a start offset, which is ignored.
+            // If the payload is a JSON object, it maps each key to a start offset. Only the keys are used.
             return List.copyOf(offsets().keySet());
         }
         expect(JsonToken.START_ARRAY, "a list of keys, as [\"orders/0\"]");

@@ -21,7 +21,7 @@ public final class EventWriter {
 
     private EventWriter() {}
 
-    /** Formats an event in the recorded form, without a trailing newline. */
+    /** Formats an event in the recorded form (a JSON object), without a trailing newline. */
     public static String recorded(Event event) {
         return recorded(
                 event.index(),

@@ -40,7 +40,7 @@ public final class HistoryRecorder implements Closeable {
         return create(file, System::nanoTime);
     }
 
-    /** Like {@link #create(Path)}, with another clock, which must not go back. */
+    /** Like {@link #create(Path)}, but uses the given clock, which must be monotonic. */
     public static HistoryRecorder create(Path file, LongSupplier clock) throws IOException {
         return new HistoryRecorder(file, clock);
     }
@@ -79,7 +79,8 @@ public final class HistoryRecorder implements Closeable {
     /**
      * Writes an event and returns its number.
      *
-     * @throws UncheckedIOException if writing fails, and at every later call, because a history must not have gaps
+     * @throws UncheckedIOException if writing fails. Every later call then fails too, because a history must not have
+     *     gaps
      */
     public long record(long process, EventType type, String function, EventPayload payload, Details details) {
         String fields = EventWriter.fields(process, type, function, payload, details);

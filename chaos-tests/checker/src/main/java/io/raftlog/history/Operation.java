@@ -87,7 +87,7 @@ public record Operation(Event invoke, @Nullable Event completion) {
                 .toList();
     }
 
-    /** The records that the operation polled, one map per poll, whatever its outcome. */
+    /** The records that the operation polled, as one map per poll. The operation may have any outcome. */
     public List<Map<String, List<Read>>> polls() {
         var polls = new ArrayList<Map<String, List<Read>>>();
         if (response() instanceof EventPayload.Steps response) {

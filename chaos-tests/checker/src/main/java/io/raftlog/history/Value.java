@@ -4,8 +4,7 @@ import java.math.BigDecimal;
 import java.util.Objects;
 
 /**
- * The value of a record as JSON. Values are equal if the JSON values are: {@code 1} equals {@code 1.0}, but not {@code
- * "1"}.
+ * The value of a record as JSON. Equality is that of JSON values: {@code 1} equals {@code 1.0}, but not {@code "1"}.
  *
  * <p>Immutable.
  */
@@ -39,7 +38,8 @@ public sealed interface Value {
     record Whole(long number) implements Value {
         @Override
         public int hashCode() {
-            // The workloads' values have the form (lane << 40 | counter), for which Long.hashCode has many collisions.
+            // Mix the bits, because Long.hashCode has many collisions for the values that workloads send: (lane << 40 |
+            // counter).
             long mixed = number * 0x9E3779B97F4A7C15L;
             return (int) (mixed >>> 32);
         }
@@ -67,7 +67,7 @@ public sealed interface Value {
         }
     }
 
-    /** A string. Comparable, so that hash maps stay fast with many colliding strings. */
+    /** A string value. It is comparable, so that hash maps stay fast if many strings have the same hash code. */
     record Text(String text) implements Value, Comparable<Text> {
         public Text {
             Objects.requireNonNull(text);

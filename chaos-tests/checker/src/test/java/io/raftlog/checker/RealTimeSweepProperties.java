@@ -18,7 +18,10 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.statistics.Statistics;
 
-/** Compares the sweep with the definition of linearizability: a search over all orders that respect real time. */
+/**
+ * Compares the checker's real-time sweep with the definition of linearizability: a search over all orders that respect
+ * real time.
+ */
 class RealTimeSweepProperties {
     /** An append at {@code offset}, or an end offset query that returns {@code offset}. */
     private record Call(boolean append, long offset, long begin, long length, boolean returned) {

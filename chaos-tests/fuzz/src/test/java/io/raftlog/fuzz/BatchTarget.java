@@ -31,7 +31,7 @@ import org.apache.kafka.common.utils.Utils;
  *
  * <p>An input is three option bytes and a batch, whose length and CRC are repaired. The first option is a codec with
  * which the harness compresses the records, so that mutations also reach the code behind a decoder. The second is the
- * topic's compression. The third has the topic's flags.
+ * topic's compression. The third holds the topic's flags.
  */
 final class BatchTarget implements FuzzTarget {
     private static final int OPTION_BYTES = 3;
@@ -40,7 +40,10 @@ final class BatchTarget implements FuzzTarget {
     private static final int KEY_REQUIRED = 1;
     private static final int LOG_APPEND_TIME = 2;
     private static final int COPY = 4;
-    /** Larger batches are only validated, because the harness's own copies would exceed the allocation limit. */
+    /**
+     * Above this size a batch is validated but its records are not compared, because the harness's copies of them would
+     * exceed the allocation limit.
+     */
     private static final int MAX_COMPARED_BYTES = 1 << 20;
 
     private static final List<CompressionCodec> CODECS = List.of(CompressionCodec.values());

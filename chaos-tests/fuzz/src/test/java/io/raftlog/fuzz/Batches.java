@@ -12,7 +12,10 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 
-/** Generates record batches with any header. Their records are fixed, because {@link BatchTarget} fuzzes those. */
+/**
+ * Generates record batches with any header. Their records are fixed, because {@link BatchTarget} already fuzzes
+ * records.
+ */
 final class Batches {
     private static final int ATTRIBUTES_AT = 21;
     private static final int LAST_OFFSET_DELTA_AT = 23;
@@ -23,7 +26,7 @@ final class Batches {
     private static final int SEQUENCE_AT = 53;
     static final int COUNT_AT = 57;
     private static final int TRANSACTIONAL = 0x10;
-    /** No change, and the flags for the timestamp type, a transaction, a control batch and the delete horizon. */
+    /** The attribute bits to flip: none, timestamp type, transactional, control, delete horizon, and an unused bit. */
     private static final List<Integer> FLAGS = List.of(0, 0x08, TRANSACTIONAL, 0x20, 0x40, 0x80);
 
     private static final List<byte[]> BATCHES = Stream.concat(

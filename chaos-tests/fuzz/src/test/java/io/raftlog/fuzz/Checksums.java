@@ -7,7 +7,7 @@ import java.util.zip.CRC32C;
 /** Repairs the checksums of mutated bytes in place, because a fuzzer cannot guess them. */
 final class Checksums {
     static final int BATCH_LENGTH_AT = 8;
-    /** The bytes of a batch that its length does not count. */
+    /** The size of a batch's base offset and length fields, which the value of the length field excludes. */
     static final int BATCH_PREFIX_BYTES = 12;
 
     private static final int BATCH_MAGIC_AT = 16;
@@ -16,7 +16,7 @@ final class Checksums {
     private static final int MARK_SLOT_SPACING = 512;
     private static final int MARK_SLOT_BYTES = 40;
     private static final int VOTE_SLOT_BYTES = 8 << 10;
-    /** The position of the length in a {@code ChecksummedFile}, and the bytes that the length does not count. */
+    /** The position of the length field in a {@code ChecksummedFile}. */
     private static final int FILE_LENGTH_AT = 6;
 
     private static final int FILE_OVERHEAD_BYTES = 14;
@@ -36,7 +36,7 @@ final class Checksums {
         return bytes;
     }
 
-    /** Repairs a file of a data directory. Its name and its original content tell its format. */
+    /** Repairs the checksums in a file of a data directory. Infers the format from its name and original content. */
     static void ofFile(String name, byte[] original, byte[] bytes) {
         if (name.endsWith(".log")) {
             ofBatches(bytes);
@@ -61,7 +61,7 @@ final class Checksums {
         return bytes.length >= FILE_OVERHEAD_BYTES && ByteBuffer.wrap(bytes).getInt(end) == crc(bytes, 0, end);
     }
 
-    /** An entry is a varint length, the entry and a CRC. The entries here need at most two bytes for their length. */
+    /** Each entry is stored as a varint length, its bytes and a CRC. In these logs the varint has at most two bytes. */
     private static void ofRaftLog(byte[] bytes) {
         int at = RAFT_LOG_HEADER_BYTES;
         while (at + 1 < bytes.length && bytes[at] != 0) {

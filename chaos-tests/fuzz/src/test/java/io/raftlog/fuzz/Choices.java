@@ -6,19 +6,20 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads the fuzzer's bytes as the decisions of a generator, one byte for each. Zero selects the usual value, and so does
- * the end of the bytes. So a mutation of one byte changes one field of a message, and the message stays well-formed.
+ * Reads the fuzzer's bytes as the decisions of a generator, one byte per decision. Zero selects the usual (valid)
+ * value, which is also used once the bytes run out. A mutation of one byte changes one field of a message, and the
+ * message stays well-formed.
  *
  * <p>Confined to one thread.
  */
 final class Choices {
-    /** From this choice on, the following bytes are the value. */
+    /** A choice byte at or above this threshold means that the next bytes are taken literally as the value. */
     private static final int LITERAL = 0xf0;
-    /** This choice makes a list or a string long. Only one is long in each message, because sizes multiply. */
+    /** The choice byte that makes a list or a string long. It works once per message, because nested sizes multiply. */
     static final int LONG = 0xef;
-    /** Below this choice, a string is one of those that fit the field, if there are any. */
+    /** A choice byte below this threshold selects a string that is valid for the field, if the field has any. */
     private static final int UNRELATED = 0xb0;
-    /** From this choice on, an encoded message is corrupted. */
+    /** A choice byte at or above this threshold corrupts the encoded message. */
     private static final int CORRUPT = 0xc0;
 
     static final int LONG_LIST = 1_000;
@@ -55,7 +56,7 @@ final class Choices {
             List.of("*", "+?", "|b", "{2}", "{0,50}", "{1000}", "{1000,}", "{2,1}");
     private static final int MAX_NESTING = 8;
 
-    /** A decision for which each alternative has a seed, because the alternatives have different fields. */
+    /** A decision whose alternatives have different fields. Each alternative therefore gets its own seed input. */
     record Variant(int position, int alternatives) {}
 
     private final byte[] bytes;
@@ -81,12 +82,12 @@ final class Choices {
         return position++ < bytes.length ? Byte.toUnsignedInt(bytes[position - 1]) : 0;
     }
 
-    /** The first alternative is the usual one. */
+    /** Picks an alternative by the next byte. Zero picks the first, which must be the usual value. */
     <T> T pick(List<T> alternatives) {
         return alternatives.get(next() % alternatives.size());
     }
 
-    /** Like {@link #pick}, for a {@link Variant}. */
+    /** Like {@link #pick}, but also records the decision as a {@link Variant}. */
     <T> T variant(List<T> alternatives) {
         variants.add(new Variant(position, alternatives.size()));
         return pick(alternatives);
@@ -102,7 +103,7 @@ final class Choices {
         return choice == 0 ? usual : isLong(choice) ? LONG_LIST : (usual + choice) % 4;
     }
 
-    /** Returns a neighbor of the usual number, a small one, or one at a boundary of its signed type. */
+    /** Returns the usual number, a value near it, a small or literal value, or a limit of the signed type. */
     long number(long usual, int bits) {
         int choice = next();
         long max = Long.MAX_VALUE >> (Long.SIZE - bits);

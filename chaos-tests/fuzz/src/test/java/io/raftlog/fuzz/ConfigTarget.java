@@ -14,8 +14,8 @@ import java.util.Objects;
 import org.apache.kafka.common.config.ConfigDef;
 
 /**
- * Loads a configuration file. Invariant: a configuration, or a refusal that names the file or a key. No node is
- * started, because it would write to any path and connect to any host that the input names.
+ * Loads a configuration file. Invariant: the file is accepted, or it is refused with a message that names the file or a
+ * key. No node is started, because it would write to any path and connect to any host that the input names.
  */
 record ConfigTarget(Path directory) implements FuzzTarget {
     private static final String MINIMAL =

@@ -12,7 +12,8 @@ class CorpusTest {
     @EnumSource
     void noSeedAndNoEarlierFindingBreaksALaw(Surface surface, @TempDir Path directory) throws Exception {
         try (var harness = new Harness(surface, directory)) {
-            // One seed shows that a target works; every search runs all. Batches are cheap, and cover the codecs.
+            // One seed is enough to show that a target works. The batch seeds all run, because they are cheap and cover
+            // the codecs.
             List<byte[]> seeds = harness.target().seeds();
             for (byte[] seed : surface == Surface.BATCH ? seeds : seeds.subList(0, 1)) {
                 harness.run(harness.expand(seed));

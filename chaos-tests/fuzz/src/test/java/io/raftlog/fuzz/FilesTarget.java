@@ -39,9 +39,9 @@ import java.util.concurrent.locks.LockSupport;
  * it refuses to start and says where the damaged files are. A node that serves also coordinates groups, or has a notice
  * that says why not. It halts only at a committed entry that cannot be applied.
  *
- * <p>A message is an edit instead of a file's content, because ids and times differ in each run. It has the kind of
- * file, a byte that selects among the files of that kind, an {@link Edit}, an offset of two bytes, and the new bytes.
- * Checksums are repaired unless the edit's byte is negative.
+ * <p>A fuzzer message describes an edit, because the ids and times in the files differ in each run. It consists of the
+ * kind of file, a byte that selects one such file, an {@link Edit}, an offset of two bytes, and the new bytes.
+ * Checksums are repaired unless the byte that selects the {@code Edit} is negative.
  */
 final class FilesTarget implements FuzzTarget {
     private static final int EDIT_HEADER_BYTES = 4;
@@ -59,7 +59,10 @@ final class FilesTarget implements FuzzTarget {
     private final Laws laws;
     private final Grammar grammar;
     private final Map<Path, byte[]> original;
-    /** The files by their paths without ids and numbers, such as {@code raft/N/current/log_N}. */
+    /**
+     * The files, grouped by kind. A kind is a path with its ids and numbers masked, such as
+     * {@code raft/N/current/log_N}.
+     */
     private final NavigableMap<String, List<Path>> kinds = new TreeMap<>();
 
     FilesTarget(Path directory, Laws laws) throws Exception {
@@ -80,7 +83,7 @@ final class FilesTarget implements FuzzTarget {
         return grammar;
     }
 
-    /** Each seed damages several files, because a start takes much longer than other inputs. */
+    /** Each seed damages several files, because each input needs a slow node start. */
     @Override
     public List<byte[]> seeds() {
         List<byte[]> edits = grammar.seeds();
@@ -95,7 +98,7 @@ final class FilesTarget implements FuzzTarget {
     private static Grammar.Template template(String kind) {
         return new Grammar.Template(kind, List.of(), choices -> {
             byte[] header = choices.take(EDIT_HEADER_BYTES);
-            // The first bytes of a file are mostly its magic number.
+            // Move the edit past the first bytes, which in most files are only the magic number.
             header[EDIT_HEADER_BYTES - 1] += USUAL_OFFSET;
             ByteBuffer number = ByteBuffer.allocate(Long.BYTES);
             int bytes = choices.pick(List.of(Byte.BYTES, Short.BYTES, Integer.BYTES, Long.BYTES));
@@ -122,7 +125,8 @@ final class FilesTarget implements FuzzTarget {
         }
         var inapplicable = new CompletableFuture<Throwable>();
         try (var node = new FuzzedNode(config, (reason, cause) -> {
-            // A real node has ended after its first halt. Here Ratis goes on to close the group, which halts again.
+            // Only the first halt counts, because it ends a real node's process. Here Ratis goes on to close the group,
+            // which causes a second halt.
             if (!(cause instanceof InapplicableEntryException) && !inapplicable.isDone()) {
                 laws.halt(reason, cause);
             }
@@ -209,7 +213,10 @@ final class FilesTarget implements FuzzTarget {
                 .hasError();
     }
 
-    /** Returns an empty status if the port is closed: a node closes it before it reports that it refuses to start. */
+    /**
+     * Returns an empty status if the port is closed. A node that refuses to start closes its port before it reports the
+     * refusal.
+     */
     private static GetNodeStatusResponse statusOf(FuzzedNode node) {
         try {
             return node.cluster().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
@@ -221,7 +228,9 @@ final class FilesTarget implements FuzzTarget {
         }
     }
 
-    /** Reads a replica, which uses the indexes and sealed segments that a start does not check. */
+    /**
+     * Fetches from a replica, to exercise the indexes and sealed segments. The node does not check these at startup.
+     */
     private static void fetch(FuzzedNode node, ReplicaStatus replica) {
         for (long offset : List.of(replica.getLogStartOffset(), replica.getHighWatermark() / 2)) {
             var partition = FetchPartition.newBuilder()

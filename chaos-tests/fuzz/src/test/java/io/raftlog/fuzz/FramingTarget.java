@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 
 /**
- * Sends unrepaired bytes to any of the four ports, and then ends the stream. The node must close the connection. An
- * input is the name of the port, and the bytes.
+ * Sends the fuzzer's raw bytes, without repairing lengths or checksums, to one of the node's four ports, and then ends
+ * the stream. The node must close the connection. An input is the name of the port, and the bytes.
  */
 record FramingTarget(FuzzedNode node) implements PortTarget {
     @Override

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Searches for inputs that break a law, with one Jazzer process per surface. The inputs that reached new code stay in
- * {@code target/fuzz}, and the next search continues from them.
+ * Searches for inputs that break one of the {@code Laws}, with one Jazzer process per {@code Surface}. The inputs that
+ * reached new code stay in {@code target/fuzz}, and the next search continues from them.
  */
 @LongRunning("searches for as long as raftlog.fuzz.seconds says")
 class FuzzSearchTest {
@@ -28,17 +28,17 @@ class FuzzSearchTest {
     private static final Path SHARED_MEMORY = Path.of("/dev/shm");
     private static final long MIN_SHARED_MEMORY_BYTES = 1L << 30;
 
-    /** Generated message classes take long to instrument, and decide nothing. */
+    /** The generated message classes. They are not instrumented, because that is slow and they have no logic. */
     private static final String GENERATED = String.join(
             File.pathSeparator, "io.raftlog.metadata.v1.**", "org.apache.kafka.coordinator.group.generated.**");
 
-    /** Below this duration of a target's search, the optimizing compiler costs more than it gains. */
+    /** A shorter search runs without the optimizing JIT compiler, which would cost more time than it saves. */
     private static final int MIN_OPTIMIZED_SECONDS = 120;
 
     private static final List<String> JVM_OPTIONS = List.of(
             // The node must not resolve the host names that inputs contain.
             "-Djdk.net.hosts.file=/dev/null",
-            // Jazzer enables assertions. Those of Ratis fail on forged messages that are harmless without them.
+            // Jazzer enables assertions. Ratis' assertions fail on forged messages that are otherwise harmless.
             "-da:org.apache.ratis...",
             // Findings are told apart by their stack traces.
             "-XX:-OmitStackTraceInFastThrow",
@@ -108,9 +108,9 @@ class FuzzSearchTest {
                 "-max_len=" + (surface.isRaw() ? 4_096 : Grammar.MAX_RECIPE_BYTES),
                 "-keep_seed=1",
                 "-use_counters=" + (surface.isRaw() ? 1 : 0),
-                // Shortening a recipe would only remove the zeros that the next mutation needs.
+                // Do not shorten a recipe (the bytes that a Grammar expands): later mutations need its zeros.
                 "-reduce_inputs=" + (surface.isRaw() ? 1 : 0),
-                // Inputs that open replicas take a hundred times as long as others.
+                // Prefer fast inputs, because an input that opens replicas takes a hundred times as long.
                 "-entropic_scale_per_exec_time=1",
                 "-timeout=120",
                 results.resolve(Search.CORPUS).toString());

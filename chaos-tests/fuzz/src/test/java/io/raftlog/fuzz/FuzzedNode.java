@@ -47,8 +47,8 @@ final class FuzzedNode implements AutoCloseable {
     static final int BLOCKING_TIMEOUT_MS = 50;
 
     /**
-     * After this many inputs the node restarts, which checks that it can read all that they made it store. Then it is
-     * replaced, because their groups and transactions make it slower.
+     * After this many inputs the node restarts, to check that it can read back what it has stored. Then a new node
+     * replaces it, because the accumulated groups and transactions slow it down.
      */
     private static final int INPUTS_PER_NODE = 10_000;
     /** Raft ports are below the ephemeral range, so that no outgoing connection takes the port of a stopped node. */
@@ -90,7 +90,7 @@ final class FuzzedNode implements AutoCloseable {
         return fuzzed;
     }
 
-    /** Returns the settings of a node with a free Raft port, which is also the only founder of its cluster. */
+    /** Returns the settings of a node that founds a cluster on its own and uses a free Raft port. */
     static Map<String, String> settings(Path directory, int nodeId) {
         String raft = "127.0.0.1:" + freePort();
         Map<String, String> settings = new HashMap<>();
@@ -139,12 +139,15 @@ final class FuzzedNode implements AutoCloseable {
         var socket = new Socket(port.host(), port.port());
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(TIMEOUT_MS);
-        // A reset leaves no socket in TIME_WAIT, where a search would use up the ephemeral ports.
+        // Close with a TCP reset. Otherwise sockets in TIME_WAIT would use up the ephemeral ports.
         socket.setSoLinger(true, 0);
         return closeOnHalt(socket);
     }
 
-    /** A halt ends a real node's process and its connections. Here the caller would wait for its timeout. */
+    /**
+     * Closes the connection if the node halts, as the exit of a real node would. Otherwise the caller would wait for
+     * its timeout.
+     */
     <T extends Closeable> T closeOnHalt(T connection) {
         this.connection = connection;
         return connection;
@@ -242,7 +245,10 @@ final class FuzzedNode implements AutoCloseable {
         awaitLeader();
     }
 
-    /** Only writes, because an input's open transaction hides later records from a reader. */
+    /**
+     * Waits until a write succeeds. Does not read the record back, because an input's open transaction hides later
+     * records from a reader.
+     */
     private void awaitLeader() {
         await().pollInSameThread()
                 .pollDelay(Duration.ZERO)
@@ -253,7 +259,7 @@ final class FuzzedNode implements AutoCloseable {
                 .until(() -> new Bystander(target()).produce() >= 0);
     }
 
-    /** Leaves {@value #TOPIC} as the only topic, without settings. It is created again only if that is necessary. */
+    /** Leaves {@value #TOPIC} as the only topic, without settings. Recreates the topic only if necessary. */
     private void restoreTopic() {
         GetMetadataResponse metadata = cluster().getMetadata(GetMetadataRequest.getDefaultInstance());
         assertSuccess(metadata.getError());

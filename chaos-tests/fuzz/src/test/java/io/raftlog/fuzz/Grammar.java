@@ -25,7 +25,7 @@ record Grammar(List<Template> templates) {
     /**
      * One kind of message.
      *
-     * @param after the names of the templates whose messages precede it in its seeds
+     * @param after the names of the templates whose messages come first in this template's seeds
      */
     record Template(String name, List<String> after, Function<Choices, byte[]> generator) {}
 
@@ -65,7 +65,7 @@ record Grammar(List<Template> templates) {
         return seeds;
     }
 
-    /** Returns the words with which the fuzzer can add a message to a recipe. */
+    /** Returns the fuzzer's dictionary: for each template, the bytes that begin its message in a recipe. */
     List<byte[]> dictionary() {
         return IntStream.range(0, templates.size()).mapToObj(Grammar::start).toList();
     }

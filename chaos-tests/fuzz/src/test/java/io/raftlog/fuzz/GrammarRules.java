@@ -14,12 +14,15 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
-/** Everything that a port serves has a template, and therefore seeds. A search would not find a name by itself. */
+/**
+ * Checks that every request that a port serves has a grammar template, and thus seed inputs. The fuzzer could not guess
+ * the request's name.
+ */
 class GrammarRules {
     private static final Path ROOT = Path.of("..", "..");
     private static final List<Grammar> RAFT_PORT = List.of(RaftGrammar.GRAMMAR, PeerGrammar.GRAMMAR);
 
-    /** An exception of a generator would end a search. */
+    /** A generator must not throw on random bytes, because the exception would end the fuzzing run. */
     @Test
     void everyRecipeExpands() {
         var random = new Random(1);
@@ -66,7 +69,7 @@ class GrammarRules {
                 .isSubsetOf(words);
     }
 
-    /** A generator that throws would end a search. */
+    /** A generator must not throw on a mutated seed, because the exception would end the fuzzing run. */
     @Test
     void anyRecipeExpands() {
         var random = new Random(1);

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * Generates the requests of every gRPC method.
  */
 record GrpcGrammar(Role role, Choices choices) {
-    /** Who sends the usual request. */
+    /** The kind of client that the unmutated request appears to come from. */
     enum Role {
         MEMBER,
-        /** A member in the transaction of an earlier response. */
+        /** A group member that uses the transaction from an earlier response. */
         TRANSACTIONAL,
         /** A client that is no member of the group. */
         STANDALONE
@@ -35,7 +35,7 @@ record GrpcGrammar(Role role, Choices choices) {
 
     private static final ByteString MEMBER = ProtoGenerator.bytes("ID-OF-THE-MEMBER");
 
-    /** The methods by their names without the service. */
+    /** The gRPC methods, keyed by name without the service prefix. */
     static final NavigableMap<String, MethodDescriptor<?, ?>> METHODS = new TreeMap<>();
 
     static {
@@ -69,7 +69,7 @@ record GrpcGrammar(Role role, Choices choices) {
         return templates;
     }
 
-    /** Returns the calls that create the state which this one needs. */
+    /** Returns the calls that create the state which the given method needs. */
     private static List<String> predecessors(String method) {
         return switch (method) {
             case "AwaitAssignmentChange", "CommitOffsets", "DescribeGroup", "GetGroupHistory", "ListGroups" ->
@@ -109,7 +109,7 @@ record GrpcGrammar(Role role, Choices choices) {
             case "transaction" -> transactional || message.startsWith("Abort") ? null : ProtoGenerator.ABSENT;
             case "batches" ->
                 ByteString.copyFrom(Batches.generate(choices, transactional ? Symbol.PRODUCER_ID.placeholder() : -1));
-            // A member that joins must own nothing.
+            // A joining member must not report any owned partitions.
             case "partitions" ->
                 switch (message) {
                     case "OwnedPartitions" -> ProtoGenerator.ABSENT;

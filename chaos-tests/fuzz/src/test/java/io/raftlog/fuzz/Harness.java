@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 
 /** Runs inputs against the target of a surface, under the {@link Laws}. Confined to one thread. */
 final class Harness implements AutoCloseable {
-    /** A recovery costs as much as several inputs, so it follows only a series of them. */
+    /** The target is restored only after this many inputs, because restoring it costs as much as several inputs. */
     private static final int INPUTS_PER_RECOVERY = 32;
 
     private final Surface surface;
@@ -20,7 +20,7 @@ final class Harness implements AutoCloseable {
     /** The inputs since the last recovery. */
     private final List<byte[]> recent = new ArrayList<>();
 
-    /** A broken law. */
+    /** Thrown when an input breaks one of the {@link Laws}. */
     static final class Finding extends AssertionError {
         private static final long serialVersionUID = 1L;
 
@@ -30,7 +30,7 @@ final class Harness implements AutoCloseable {
         }
     }
 
-    /** @param parent the directory in which the harness creates its own */
+    /** @param parent the directory in which the harness creates its working directory */
     Harness(Surface surface, Path parent) throws Exception {
         this.surface = surface;
         this.directory = Files.createTempDirectory(parent, "raftlog-fuzz-");
@@ -41,7 +41,7 @@ final class Harness implements AutoCloseable {
         return target;
     }
 
-    /** Returns the input for a seed, or for other bytes of the fuzzer. */
+    /** Expands a seed, or bytes from the fuzzer, into an input for the target. */
     byte[] expand(byte[] bytes) {
         Grammar grammar = target.grammar();
         return grammar == null ? bytes : grammar.expand(bytes);

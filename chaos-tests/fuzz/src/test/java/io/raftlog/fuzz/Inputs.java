@@ -12,14 +12,14 @@ import java.util.NavigableMap;
 import java.util.stream.Collectors;
 
 /**
- * The structure of inputs. An input is a sequence of messages. They have a separator instead of a length, so that a
- * line of the corpus is easy to shorten.
+ * The structure of inputs. An input is a sequence of messages. Messages are delimited by a separator instead of a
+ * length prefix, so that a line of the corpus is easy to shorten.
  */
 final class Inputs {
     private static final String SEPARATOR = "_NEXT_";
     static final int MAX_MESSAGES = 8;
 
-    /** A message that begins with a line that names its receiver, such as a method or a file. */
+    /** A message whose first line names its receiver, such as a method or a file. */
     record Named(String name, String body) {
         static Named of(byte[] message) {
             String[] parts = text(message).split("\n", 2);

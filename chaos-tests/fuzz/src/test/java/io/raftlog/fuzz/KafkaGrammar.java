@@ -31,7 +31,7 @@ import org.apache.kafka.common.utils.Utils;
  * @param followUp whether the request uses the producer, member or fetch session of the earlier responses
  */
 record KafkaGrammar(ApiKeys api, boolean followUp, Choices choices) {
-    /** The suffix of the name of a follow-up's template. */
+    /** Marks the name of a template whose request uses values from earlier responses. */
     private static final String NEXT = "+";
 
     private static final List<String> TRANSACTION =
@@ -52,7 +52,7 @@ record KafkaGrammar(ApiKeys api, boolean followUp, Choices choices) {
         return templates;
     }
 
-    /** Returns the requests that create the state which this one needs. */
+    /** Returns the requests that create the state which the given API needs. */
     private static List<String> predecessors(ApiKeys api) {
         return switch (api) {
             case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN -> TRANSACTION.subList(0, 1);
@@ -77,7 +77,7 @@ record KafkaGrammar(ApiKeys api, boolean followUp, Choices choices) {
     }
 
     private byte[] request() {
-        // Later versions of these two need another round trip, or are only for brokers.
+        // After version 3, JoinGroup needs a second round trip, and AddPartitionsToTxn is only for brokers.
         int usual = api == ApiKeys.JOIN_GROUP || api == ApiKeys.ADD_PARTITIONS_TO_TXN ? 3 : api.latestVersion(false);
         short version = choices.variant(api.allVersions().stream()
                 .sorted(Comparator.comparing(other -> other != usual))
@@ -185,7 +185,7 @@ record KafkaGrammar(ApiKeys api, boolean followUp, Choices choices) {
             case "forgotten_topics_data", "copartition_groups", "state_changelog_topics", "source_topic_regex" -> true;
             case "warmup_tasks" -> true;
             case "assignments" -> api != ApiKeys.SYNC_GROUP;
-            // A member that joins must own nothing.
+            // A joining member must not report any owned partitions.
             case "topic_partitions" -> api == ApiKeys.CONSUMER_GROUP_HEARTBEAT && !followUp;
             default ->
                 name.startsWith("repartition_") || name.contains("filter") || (name.endsWith("_tasks") && !followUp);

@@ -24,11 +24,11 @@ import org.apache.kafka.common.requests.ResponseHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to the Kafka port. A message is a header and a body; the length is added. Invariant: a closed
- * connection, or a response that matches Kafka's schema and has no internal error.
+ * Sends requests to the Kafka port. A message is a header and a body; the length is added. Invariant: the node closes
+ * the connection, or its response matches Kafka's schema and has no internal error.
  */
 record KafkaTarget(FuzzedNode node) implements PortTarget {
-    /** These wait for the other members of a group. */
+    /** The requests that block while they wait for the other members of a group. */
     private static final Set<ApiKeys> BLOCKING = EnumSet.of(ApiKeys.JOIN_GROUP, ApiKeys.SYNC_GROUP);
 
     private static final Set<ApiKeys> CHANGING_TOPICS = EnumSet.of(

@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The laws that hold for every input: no halt, no uncaught exception, no log record that {@code raftlog verify} would
- * report, and bounded allocation. They are observed in the whole JVM, because a node works on its own threads.
+ * report, and bounded allocation. The laws are checked across the whole JVM, because a node works on its own threads.
  *
- * <p>Violations may be reported by any thread. All else is confined to one.
+ * <p>Violations may be reported by any thread. All other methods are confined to one thread.
  */
 final class Laws implements FailStop, AutoCloseable {
     /** The most that all threads together may allocate for one input: a third of a small node's heap. */
@@ -88,7 +88,7 @@ final class Laws implements FailStop, AutoCloseable {
         throwIfViolated();
     }
 
-    /** What the node has reported is the cause, and the caller's failure is only a symptom. */
+    /** Prefers a violation that the node has reported, because the caller's failure is then only a symptom of it. */
     private AssertionError causeOr(Throwable symptom) {
         throwIfViolated();
         return symptom instanceof AssertionError error ? error : new AssertionError(symptom);
@@ -107,7 +107,10 @@ final class Laws implements FailStop, AutoCloseable {
         return allocatedBytes() - before;
     }
 
-    /** Whether the JDK counts the allocation of threads that have ended, as those of the Raft port do (JDK-8304074). */
+    /**
+     * Whether the JDK counts memory allocated by threads that have ended (JDK-8304074). The Raft port's threads are
+     * short-lived.
+     */
     static boolean countsEndedThreads() {
         return TOTAL_ALLOCATED.isPresent();
     }
@@ -123,8 +126,8 @@ final class Laws implements FailStop, AutoCloseable {
         String message = event.getFormattedMessage();
         if (message.contains("Failed to parse Consumer Protocol")
                 || message.contains("because the embedded consumer protocol is malformed")) {
-            // A classic member's subscription is opaque. If Kafka's coordinator cannot read one, it warns with the
-            // parser's exception, and keeps the group as a classic group.
+            // A classic member's subscription is opaque. If Kafka's coordinator cannot parse one, it logs a harmless
+            // warning with the exception, and keeps the group as a classic group.
             return;
         }
         if (message.endsWith("could not complete rebalance because no members rejoined.")) {

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** A search without findings means something only if each law can fail. A node breaks them on threads of its own. */
+/**
+ * Checks that the fuzzer's {@code Laws} detect each kind of violation, also on other threads. Otherwise a search
+ * without findings would prove nothing.
+ */
 class LawsTest {
     private static final Logger LOG = (Logger) LoggerFactory.getLogger(LawsTest.class);
 

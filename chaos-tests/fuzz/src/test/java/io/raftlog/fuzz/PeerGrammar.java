@@ -27,14 +27,20 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
-/** Generates the frames of another node that are not Raft's own: calls, streams, and proposals of every command. */
+/**
+ * Generates the non-Raft frames that another node sends to the Raft port: calls, streams, and proposals of every
+ * command.
+ */
 final class PeerGrammar {
     /** The id of the node that the fuzzer poses as. */
     static final int PEER = 2;
 
     static final NodeAddress UNREACHABLE = new NodeAddress("127.0.0.1", 1);
 
-    /** Each input has a topic of its own. It is on the absent {@link #PEER}, so that no replica has to be opened. */
+    /**
+     * Each input has a topic of its own. The topic is placed on {@link #PEER}, which does not run, so no replica has to
+     * be opened.
+     */
     private static final String TOPIC_ID = "NEW-" + Variables.UNIQUE + "\0\0\0\0";
 
     private static final int PROPOSAL_TIMEOUT_MS = 10_000;
@@ -104,7 +110,8 @@ final class PeerGrammar {
             var generator = new ProtoGenerator(choices, field -> switch (field.getName()) {
                 case "node_id", "candidate_id", "coordinator" ->
                     field.getJavaType() == FieldDescriptor.JavaType.INT ? PEER : null;
-                // An order is refused before its command is read, because the absent coordinator does not confirm it.
+                // Omit the command: the node would refuse the order before reading it, because no coordinator is
+                // running to confirm the order.
                 case "command" -> ProtoGenerator.ABSENT;
                 default -> null;
             });
@@ -145,7 +152,7 @@ final class PeerGrammar {
             case "topic_id" -> ProtoGenerator.bytes(TOPIC_ID);
             case "name" -> "topic" + Variables.UNIQUE;
             case "directory_id" -> ByteStrings.of(new UUID(0, PEER));
-            // Removing the peer would end the search of this node, so the usual removal is of an unknown one.
+            // By default, RemoveNode names an unknown node. Removing the peer would lock the fuzzer out.
             case "node_id" -> message.equals("RemoveNode") ? PEER + 1 : PEER;
             case "node_ids", "drain_node", "undrain_node", "outgoing", "lost_nodes" -> PEER;
             case "newest_level", "level" -> Format.NEWEST_LEVEL;

@@ -1,6 +1,6 @@
 package io.raftlog.fuzz;
 
-/** A target that sends its inputs to a running node. Invariant: an answer or a closed connection. */
+/** A target that sends its inputs to a running node. Invariant: the node answers or closes the connection. */
 interface PortTarget extends FuzzTarget {
     FuzzedNode node();
 

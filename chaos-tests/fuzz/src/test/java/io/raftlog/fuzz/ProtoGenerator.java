@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Generates protobuf messages from their descriptors: it builds a plausible message, and then varies each field. */
 record ProtoGenerator(Choices choices, Overrides overrides) {
-    /** The usual value of a field that the usual message does not have. */
+    /** Marks a field that is left unset in the unmutated message. */
     static final Object ABSENT = new Object();
 
-    /** Has the usual values that are specific to a service. */
+    /** Supplies the field values that a particular service needs in its unmutated messages. */
     @FunctionalInterface
     interface Overrides {
-        /** Returns null if the field's name and type decide. */
+        /** Returns the field's unmutated value, or null to derive the value from the field's name and type. */
         @Nullable
         Object usual(FieldDescriptor field);
     }
@@ -134,7 +134,7 @@ record ProtoGenerator(Choices choices, Overrides overrides) {
         };
     }
 
-    /** One of the alternatives is a number that the enum does not have. */
+    /** Picks a value for an enum field. The value may be a number that the enum does not define. */
     private EnumValueDescriptor vary(EnumDescriptor type, EnumValueDescriptor usual) {
         return type.findValueByNumberCreatingIfUnknown(
                 (usual.getNumber() + choices.next()) % (type.getValues().size() + 1));

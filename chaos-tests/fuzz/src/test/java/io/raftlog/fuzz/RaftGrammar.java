@@ -51,7 +51,7 @@ record RaftGrammar(String group, Choices choices) {
 
     private static final ByteString CLIENT = ByteString.copyFromUtf8("ID-OF-THE-CLIENT");
 
-    /** Ratis' messages, described by the protobuf library that is not shaded. */
+    /** The descriptors of Ratis' messages, converted to the unshaded protobuf library. */
     private static final FileDescriptor MESSAGES = messages();
 
     static final Grammar GRAMMAR = new Grammar(templates());
@@ -62,7 +62,7 @@ record RaftGrammar(String group, Choices choices) {
         NONE
     }
 
-    /** The kinds of {@code PartitionLogCommandCodec}. */
+    /** The kinds of commands in {@code PartitionLogCommandCodec}. */
     private enum PartitionCommand {
         APPEND,
         APPEND_IN_TRANSACTION,

@@ -27,8 +27,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends frames to the Raft port as a registered node. A message is the kind of a frame and its payload. Invariant: a
- * closed connection, or a reply that reports no broken invariant.
+ * Sends frames to the Raft port as a registered node. A message is the kind of a frame and its payload. Invariant: the
+ * node closes the connection, or replies without reporting an internal inconsistency.
  *
  * <p>Raft trusts its members, so valid frames may take over a group, delete the topic or remove the node. The node then
  * need not accept records. It must still answer clients, and it must be able to restart with what it has stored.
@@ -92,13 +92,14 @@ final class RaftTarget implements FuzzTarget {
             for (byte[] message : Inputs.messages(input)) {
                 Inputs.Named frame = Inputs.Named.of(message);
                 String kind = frame.in(kinds);
-                // The proposal is the registration, before which the node refuses a survey.
+                // Do not ask for the replica's state before the PROPOSE frame: that frame registers the peer, and the
+                // node refuses unregistered peers.
                 if (grammar.equals(RaftGrammar.GRAMMAR) && !kind.equals("PROPOSE")) {
                     survey(peer, frame.body().contains(Variables.METADATA_GROUP), variables);
                 }
                 RawPeer.Reply reply =
                         peer.call(kind, variables.resolve(frame.bytes()), streaming ? STREAM_TIMEOUT : TIMEOUT);
-                // A handler's exception is sent to the caller, and may not be logged.
+                // Check the reply, because the node sends a handler's exception to the caller and might not log it.
                 if (reply.failed()
                         && InvariantViolations.in(reply.payload().toStringUtf8())
                                 .isPresent()) {
@@ -132,7 +133,7 @@ final class RaftTarget implements FuzzTarget {
                         .findAny()
                         .orElse(ReplicaSurvey.getDefaultInstance());
         if (replica.getTerm() == 0) {
-            // Further inputs for a replica that is gone would be wasted.
+            // The replica is gone, so have the node replaced instead of wasting further inputs on it.
             inputs = Math.max(inputs, INPUTS_PER_NODE);
             node.markChanged();
         }
@@ -155,7 +156,7 @@ final class RaftTarget implements FuzzTarget {
     public void recover() throws Exception {
         if (wasRemoved() || inputs >= INPUTS_PER_NODE || !staysRegistered()) {
             node.restart();
-            // A node whose metadata group was taken over does not become ready.
+            // Tolerate a timeout: the node never becomes ready if an input has taken over its metadata group.
             node.node()
                     .ready()
                     .exceptionally(removed -> null)
@@ -167,7 +168,7 @@ final class RaftTarget implements FuzzTarget {
         }
     }
 
-    /** Asks the node for its status. It may fail to answer only if a command has removed it from the cluster. */
+    /** Asks the node for its status. A failure is allowed only if a command has removed the node from the cluster. */
     private boolean wasRemoved() {
         try {
             node.cluster().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());

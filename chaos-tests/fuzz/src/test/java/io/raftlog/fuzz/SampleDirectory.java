@@ -51,7 +51,7 @@ final class SampleDirectory {
         kafka.run(grammar.example("InitProducerId", "Produce+"));
     }
 
-    /** Reads all files, until two passes agree. */
+    /** Reads all files repeatedly, until two passes find the same contents. */
     private static Map<Path, byte[]> read(Path directory) throws IOException {
         Map<Path, String> previous = Map.of();
         while (true) {

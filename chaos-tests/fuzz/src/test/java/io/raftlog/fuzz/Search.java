@@ -49,7 +49,7 @@ final class Search {
         if (grammar == null) {
             seeds.addAll(Inputs.corpus(surface));
         } else {
-            // The fuzzer lets its inputs grow only slowly beyond the longest seed.
+            // Add a seed of maximum length, because the fuzzer's inputs grow only slowly beyond the longest seed.
             seeds.add(Arrays.copyOf(seeds.get(0), Grammar.MAX_RECIPE_BYTES));
             grammar.dictionary()
                     .forEach(word ->
@@ -74,7 +74,7 @@ final class Search {
             record(finding);
             harness.close();
             harness = new Harness(surface, data);
-            // Without coverage the input is not kept, so its mutations do not repeat the finding.
+            // Clear the coverage, so that Jazzer drops the input. Its mutations would only repeat the finding.
             coverage.clear();
         }
     }
@@ -87,7 +87,10 @@ final class Search {
         }
     }
 
-    /** Findings are of one kind if they were thrown at the same place. The harness's own differ by their text. */
+    /**
+     * Returns the key by which findings are deduplicated: the top stack frames, plus the exception's class or the
+     * assertion's message.
+     */
     private static String signature(Throwable finding) {
         Throwable root = Futures.rootCause(finding);
         String text = root instanceof AssertionError

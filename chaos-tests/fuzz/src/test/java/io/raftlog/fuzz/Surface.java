@@ -27,8 +27,8 @@ enum Surface {
     }
 
     /**
-     * Whether the fuzzer mutates the input itself. It then learns from comparisons and from the counts of loops. With a
-     * {@link Grammar} the first is useless, and the second depends mostly on the node's state.
+     * Whether the fuzzer mutates the input itself. Only then is it guided by traced comparisons and loop counts. With a
+     * {@link Grammar}, comparisons are useless and loop counts depend mostly on the node's state.
      */
     boolean isRaw() {
         return this == FRAMING || this == BATCH || this == CONFIG;

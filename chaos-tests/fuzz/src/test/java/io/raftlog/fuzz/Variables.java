@@ -6,7 +6,7 @@ import java.util.Map;
 
 /**
  * Replaces the placeholders in a message with values that a fuzzer cannot guess, such as a topic's id or the producer
- * id of an earlier response. So an input means the same on every node. A value is as long as its placeholder, which
+ * id of an earlier response. This makes an input reproducible on any node. A value is as long as its placeholder, which
  * keeps all lengths in the message valid.
  *
  * <p>Confined to one thread.
@@ -15,12 +15,20 @@ final class Variables {
     static final String TOPIC_ID = "ID-OF-THE-TOPIC.";
     static final String METADATA_GROUP = "METADATA-GROUP..";
     static final String PARTITION_GROUP = "PARTITION-GROUP.";
-    /** Differs for each input. Groups and transactions are named with it, so inputs do not depend on each other. */
+    /**
+     * The placeholder for a string that is unique to each input. Names of groups and transactions contain it, so inputs
+     * do not depend on each other.
+     */
     static final String UNIQUE = "-UNIQUE-";
-    /** The id of a group member. A classic member with the client id {@code c} gets an id of this length. */
+    /**
+     * The placeholder for a group member's id. A classic member with the client id {@code c} gets an id of this length.
+     */
     static final String MEMBER = "MEMBER" + ".".repeat(32);
 
-    /** The three high bytes of a number's placeholder. Its low byte has the symbol and an offset from the value. */
+    /**
+     * The three high bytes of a number's placeholder. The low byte encodes the {@link Symbol}, and a small delta to add
+     * to its value.
+     */
     private static final int MARK = 0x5a5a5a00;
 
     private static final int OFFSETS = 8;
@@ -49,7 +57,10 @@ final class Variables {
             this.id = id;
         }
 
-        /** Adding -3 to 4 to the placeholder adds the same to the value. */
+        /**
+         * Returns the placeholder. If a delta between -3 and 4 is added to it, the resolved value changes by that
+         * delta.
+         */
         int placeholder() {
             return MARK + id * OFFSETS - MIN_OFFSET;
         }
@@ -86,7 +97,7 @@ final class Variables {
         }
     }
 
-    /** Returns a copy of the message with the values, and with the checksums of its batches repaired. */
+    /** Returns a copy of the message with its placeholders replaced and its batch checksums repaired. */
     byte[] resolve(byte[] message) {
         numbers[Symbol.COUNTER.id]++;
         String text = Inputs.text(message);
@@ -114,7 +125,7 @@ final class Variables {
         return (int) Math.max(0, numbers[code / OFFSETS] + code % OFFSETS + MIN_OFFSET);
     }
 
-    /** Protobuf allows a varint to be longer than its value needs. */
+    /** Encodes the value as a fixed-length varint. Protobuf allows such padding. */
     private static ByteBuffer varint(int value) {
         ByteBuffer bytes = ByteBuffer.allocate(VARINT_BYTES);
         for (int i = 0; i < VARINT_BYTES; i++) {

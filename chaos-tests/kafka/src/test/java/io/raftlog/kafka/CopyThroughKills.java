@@ -110,7 +110,7 @@ final class CopyThroughKills {
         }
     }
 
-    /** Waits until the program has copied numbers that are not written yet, which proves that it is making progress. */
+    /** Waits until the program has copied numbers that are written after this call, which proves its progress. */
     private void awaitProgress() {
         awaitCopies(written.get() + NUMBERS_PER_PHASE);
     }

@@ -130,7 +130,7 @@ class KafkaExactlyOnceTest {
         return new NewTopic(name, Optional.of(PARTITIONS), Optional.empty());
     }
 
-    /** Waits until the cluster has committed transactions again. */
+    /** Waits until more transactions have been committed. */
     private static void awaitMore(Ledger ledger) {
         long before = ledger.count(Ledger.Outcome.COMMITTED);
         await().atMost(KafkaClients.DEADLINE).until(() -> ledger.count(Ledger.Outcome.COMMITTED) >= before + 100);

@@ -83,7 +83,7 @@ final class Fork {
         command.add("-Xmx1g");
         mutantId.ifPresent(id -> command.add("-javaagent:" + agent + "=" + id));
         command.add("-cp");
-        // The module's classes come first, because modules have test classes and resources of the same names.
+        // The test's own module comes first, because other modules have test classes and resources with the same names.
         command.add(detector.module().testClasses() + File.pathSeparator + System.getProperty("java.class.path"));
         command.add(SingleTestRunner.class.getName());
         command.addAll(List.of(result.toString(), detector.testClass(), detector.method()));

@@ -20,8 +20,8 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 
 /**
- * Checks that the code which mutants change, and the tests that detect them, still exist. This check takes a second, so
- * it runs in every build. {@link MutantsTest}, which takes minutes, checks that the mutants are actually detected.
+ * Checks that each mutant's target code and its detecting tests still exist. This check takes a second, so it runs in
+ * every build. {@link MutantsTest}, which takes minutes, checks that the mutants are actually detected.
  */
 class MutantPlacesTest {
     static Stream<Mutant> mutants() {

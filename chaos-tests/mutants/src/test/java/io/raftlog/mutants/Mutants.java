@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 /** All mutants, in the order of their numbers. The code of each bug is in a class named {@code *Bugs}. */
 final class Mutants {
     /**
-     * The numbers of all mutants. M24 stood for a checker that misses an anomaly, and is covered by the checker's
-     * fixtures instead.
+     * The numbers of all mutants. There is no M24: the checker's fixtures cover that bug, a checker that misses an
+     * anomaly.
      */
     static final List<String> NUMBERS = List.of(
             "M1", "M2", "M3", "M4", "M5", "M6", "M7", "M8", "M9", "M10", "M11", "M12", "M13", "M14", "M15", "M16",

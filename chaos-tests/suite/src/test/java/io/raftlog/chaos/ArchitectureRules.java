@@ -202,7 +202,10 @@ class ArchitectureRules {
                 .check(PRODUCTION);
     }
 
-    /** {@code KafkaGroups} is an exception: it handles Kafka's group messages, whose types the API must not use. */
+    /**
+     * Listeners may call {@code KafkaGroups} directly. It takes Kafka's message types, which the {@code api} package
+     * must not use.
+     */
     @Test
     void listenersUseOnlyTheApiAndValues() {
         DescribedPredicate<JavaClass> state = resideInAnyPackage(

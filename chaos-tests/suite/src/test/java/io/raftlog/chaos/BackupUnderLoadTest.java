@@ -91,7 +91,7 @@ class BackupUnderLoadTest {
             target.kill(3);
             Restore restore = new Restore(client, folder.resolve("backups"), Restore.Options.DEFAULT);
             restore.apply(restore.plan(), bytes -> {}, warning -> {});
-            // Node 3 catches up from the other two nodes, and then node 1 is killed.
+            // Let node 3 catch up from the other two nodes, and then kill node 1.
             target.restart(3, DEADLINE, ready -> {});
             await().atMost(DEADLINE).until(() -> hasAllReplicas(client, WRITTEN) && hasAllReplicas(client, COMPACTED));
             target.kill(1);

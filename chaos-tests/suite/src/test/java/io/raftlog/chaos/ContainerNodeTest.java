@@ -145,7 +145,10 @@ class ContainerNodeTest {
                 .allMatch(mapping -> mapping.endsWith("(deleted)"));
     }
 
-    /** Creates a topic, and returns a producer of the same name whose open transaction has a record in it. */
+    /**
+     * Creates a topic, writes a record to it in an open transaction, and returns the producer. The name is also the
+     * transactional id.
+     */
     private static KafkaProducer<String, String> inTransaction(String name, int timeoutMs) throws Exception {
         client.admin().createTopic(NewTopic.of(name).withPartitions(1)).join();
         Map<String, Object> settings = Map.of(

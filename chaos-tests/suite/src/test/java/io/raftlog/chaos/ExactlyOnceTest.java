@@ -128,7 +128,7 @@ class ExactlyOnceTest {
         try (Producer<String, String> producer =
                 client.producer(Serdes.string(), Serdes.string()).build()) {
             for (long number = 1; !stopped.get(); number++) {
-                // The records have no key, so those of one partition are processed in offset order.
+                // Send no key: a member processes the keyless records of a partition in offset order.
                 producer.send(ProducerRecord.<String, String>of(SummingMember.NUMBERS, Long.toString(number))
                         .withPartition((int) (number % PARTITIONS)));
                 if (number % 10 == 0) {

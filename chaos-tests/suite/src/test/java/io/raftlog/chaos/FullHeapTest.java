@@ -62,7 +62,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Fills the shares of the heap together, on a node process that has 384 MiB and exits if it runs out of memory. */
+/**
+ * Fills a node's heap budgets ({@link HeapShare}) at the same time. The node process has 384 MiB of heap, and exits if
+ * it runs out of memory.
+ */
 @LongRunning("opens a thousand replicas")
 class FullHeapTest {
     private static final int PARTITIONS = Integer.getInteger("raftlog.partitions", 950);
@@ -166,7 +169,7 @@ class FullHeapTest {
         double target = fraction * budget("limit_bytes", share);
         double used = budget("used_bytes", share);
         int sent = 0;
-        // Some metrics are one scrape late.
+        // Give up only after several rounds without growth, because some metrics lag by one scrape.
         for (int unchanged = 0; used < target && unchanged < 4; ) {
             for (int round = 0; round < 5; round++) {
                 for (Socket socket : sockets.subList(0, connections)) {
@@ -241,7 +244,8 @@ class FullHeapTest {
     private void fillConnections() throws Exception {
         connectToKafka((int) budget("limit_slots", HeapShare.KAFKA_CONNECTIONS) - sockets.size());
         printHeap(sockets.size() + " Kafka connections");
-        // The node checks its own address, and would evict a connection at the limit.
+        // Stay below the limit: the node connects to itself to check its address, which would evict one of these
+        // connections.
         long connections = (long) budget("limit_slots", HeapShare.GRPC_CONNECTIONS) - 8;
         long callsEach = (long) budget("limit_slots", HeapShare.GRPC_CALLS) / connections;
         for (int i = 0; i < connections; i++) {
@@ -307,7 +311,10 @@ class FullHeapTest {
         }
     }
 
-    /** Returns the node's live heap in bytes. It is printed too, as the source of the estimates. */
+    /**
+     * Returns the node's live heap in bytes. Also prints it, because the code's memory estimates are based on these
+     * numbers.
+     */
     private long printHeap(String after) throws IOException {
         Process jcmd = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),

@@ -29,7 +29,7 @@ final class GroupWitness {
 
     /**
      * Checks a record that a member received. Between assignment and revocation no offset may be skipped, and a member
-     * must not start beyond a record that was never delivered.
+     * may start at an offset only if all earlier records were delivered.
      */
     synchronized void delivered(Ownership ownership, String member, ConsumerRecord<?, ?> record) {
         BitSet seen = delivered.computeIfAbsent(record.topicPartition(), first -> new BitSet());

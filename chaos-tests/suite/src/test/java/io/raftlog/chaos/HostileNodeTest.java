@@ -55,8 +55,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs every {@link Attack} against a node process with 384 MiB of heap, which exits if it runs out of memory.
- * {@link Victim} checks that another client is served meanwhile. The responses show that an attack has reached the code
- * that it aims at.
+ * {@link Victim} checks that another client is served meanwhile. The responses show that each attack has reached its
+ * target code.
  */
 @Slow("a node process under attack")
 class HostileNodeTest {
@@ -68,7 +68,7 @@ class HostileNodeTest {
     private static Path folder;
 
     private static int clusters;
-    /** The tests share a node, until an attack breaks it or leaves state. */
+    /** The tests share a node, until an attack breaks it or leaves state behind. */
     private static @Nullable Node shared;
 
     private static final class Node {
@@ -145,7 +145,10 @@ class HostileNodeTest {
                 .containsOnly(1, 4);
     }
 
-    /** This also shows that a node's class path has the replacements of Kafka's keyed lists first. */
+    /**
+     * This also shows that raftlog's collision-resistant replacements of Kafka's hash collections come first on a
+     * node's class path.
+     */
     @Test
     void listsOfCollidingKeysAreAnswered() throws IOException {
         assertThat(node().endure(Attack.COLLIDING_KEYS))
@@ -298,7 +301,7 @@ class HostileNodeTest {
     @Test
     void theMetadataLeaderSurvivesForgedProposalsAndAFloodOfForwardedOnes() {
         discardNode();
-        // With these timeouts a starved leader keeps its leadership.
+        // Use long timeouts, so that the leader keeps its leadership while it is starved of CPU time.
         LocalCluster cluster = LocalCluster.create(
                 folder.resolve("three"),
                 LAYOUT.withNodes(3).withConfig(Map.of("peer.silence.ms", "8000", "election.timeout.ms", "15000")));
@@ -328,7 +331,7 @@ class HostileNodeTest {
         }
     }
 
-    /** Lets a node run for a quarter of the time. */
+    /** Starves a node of CPU time: its process runs for only a quarter of the time. */
     private static DutyCycle starve(LocalCluster cluster, int node) {
         return DutyCycle.start(cluster.node(node).pid().orElseThrow(), Duration.ofMillis(25), Duration.ofMillis(75));
     }

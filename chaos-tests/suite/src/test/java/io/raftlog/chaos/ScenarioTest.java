@@ -148,7 +148,7 @@ class ScenarioTest {
     @LongRunning("about two minutes")
     @Test
     void theMetadataLeaderHasHostileCallers() throws Exception {
-        // The attacks need most of a machine with two CPUs.
+        // Reduce the send rate, because the attacks use most of the CPU time on a two-core machine.
         usual = usual.withRate(100);
 
         assertValid(fault(FaultKind.HOSTILE, FaultTarget.METADATA_LEADER, 0));

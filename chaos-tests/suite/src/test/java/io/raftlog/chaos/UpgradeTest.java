@@ -41,8 +41,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades nodes to a simulated next version, and rolls them back. That version knows one cluster level more, at which
- * it writes formats that this build refuses.
+ * Upgrades nodes to a simulated next version, and rolls them back. The next version supports one more cluster level. At
+ * that level it writes formats that this build refuses.
  */
 @LongRunning("minutes of rolling restarts; ClusterLevelTest checks cluster levels in CI")
 class UpgradeTest {

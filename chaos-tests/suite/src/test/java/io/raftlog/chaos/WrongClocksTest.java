@@ -87,8 +87,8 @@ class WrongClocksTest {
     void retentionFollowsTheMajorityOfClocksAndAWrongClockIsReported() {
         write(LEDGER);
 
-        // Avoid two forward jumps in a row. A node with a stale reading of the first clock would see a majority that is
-        // ahead.
+        // Avoid two forward jumps in a row. A node that had not yet seen the first clock return to normal would count
+        // two of the three clocks as ahead.
         for (ClockJump jump : List.of(new ClockJump(1, AHEAD), new ClockJump(2, BACK), new ClockJump(3, AHEAD))) {
             jump.inject(testbed);
             awaitNodesWithWrongClocks(Set.of(jump.node()));

@@ -62,7 +62,8 @@ class DiskFaultsTest {
                 assertThat(writing.longestPause()).isLessThan(ONE_FAILOVER);
 
                 disk.fillTo(0);
-                // The ballast file would allow one more start. Without it, the node must refuse to start.
+                // Delete the ballast file, whose reserved space would let the node start once more. The node must then
+                // refuse to start.
                 Files.deleteIfExists(disk.mountPoint().resolve("ballast"));
                 disk.fillTo(0);
                 assertThatThrownBy(cluster.nodes::start)

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands of the section "A majority is lost" in {@code docs/operations.md} on simulated machines. {@link
- * OperationsClients} keep running on another one, and must continue after the recovery.
+ * Runs the commands of the section "A majority is lost" in {@code docs/operations.md} on simulated machines.
+ * {@link OperationsClients} keep running on a separate machine, and must continue after the recovery.
  */
 @LongRunning("three nodes on network hosts, of which two are lost")
 class LostMajorityProcedureTest {
@@ -55,7 +55,7 @@ class LostMajorityProcedureTest {
             clients.check("the start");
             hosts.run("rl3", "systemctl stop raftlog");
             hosts.replace("rl2");
-            // The survivor is killed, so most of its metadata is only in its Raft log.
+            // Kill the survivor without a clean shutdown, so that most of its metadata is only in its Raft log.
             hosts.run("rl1", "kill -9 $(cat /var/raftlog.pid); systemctl restart raftlog");
 
             String plan = run(hosts, steps.get(0));
@@ -96,7 +96,10 @@ class LostMajorityProcedureTest {
         }
     }
 
-    /** The earlier backup has a file for each partition of the topic, but only the survivor's partition has its records. */
+    /**
+     * The backup from before the loss has a file for each partition. Only the survivor's partition still has those
+     * records, so a new backup may reuse only that file.
+     */
     private static void aBackupHasTheRecoveredHistory(NetworkHosts hosts) {
         hosts.run("rl1", """
                 for partition in 0 1 2; do echo new | raftlog produce large -p $partition; done

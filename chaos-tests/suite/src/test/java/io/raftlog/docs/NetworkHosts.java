@@ -116,13 +116,16 @@ final class NetworkHosts implements AutoCloseable {
         }
     }
 
-    /** Writes the content of an archive. Its main jar has only a manifest, which names the classes of this build. */
+    /**
+     * Writes the files of a raftlog distribution archive. Its main jar has only a manifest, which names the classes of
+     * this build.
+     */
     private static void writeDistribution(Path folder, String version) throws IOException {
         Path content = folder.resolve("raftlog-" + version);
         Path bin = Files.createDirectories(content.resolve("bin"));
         Path command = Files.writeString(bin.resolve("raftlog"), Repository.read("tools/src/main/dist/bin/raftlog"));
         command.toFile().setExecutable(true);
-        // All machines share the memory and the cores of one host.
+        // Limit the heap and the JIT compiler, because all machines share the memory and cores of one host.
         Files.writeString(
                 Files.createDirectories(content.resolve("conf")).resolve("server-jvm.options"),
                 Repository.read("tools/src/main/dist/conf/server-jvm.options")

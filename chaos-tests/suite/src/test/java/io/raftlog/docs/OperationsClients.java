@@ -33,12 +33,12 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The application that runs during all procedures of docs/operations.md: a producer and a group consumer of Kafka's
- * client, and the same of the SDK. Both producers write consecutive numbers to all partitions of one topic, and both
+ * The application that runs during all procedures of docs/operations.md: Kafka's client and the SDK each run one
+ * producer and one group consumer. Both producers write consecutive numbers to all partitions of one topic, and both
  * consumers read everything.
  *
  * <p>For each line on standard input, the program checks all records so far and prints {@value #CHECKED}. Any failure,
- * even of a single send, ends it, unless {@link Loss#POSSIBLE}.
+ * even of a single send, ends the program, unless it runs with {@link Loss#POSSIBLE}.
  */
 final class OperationsClients {
     private static final String CHECKED = "checked";
@@ -51,7 +51,7 @@ final class OperationsClients {
     /** Whether the procedures may lose records. */
     enum Loss {
         NONE,
-        /** A check covers only the records that are sent after its request. */
+        /** Records may be lost, so a check covers only the records that are sent after the check was requested. */
         POSSIBLE
     }
 
@@ -114,7 +114,8 @@ final class OperationsClients {
         var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         while (requests.readLine() != null) {
             for (Writer writer : writers) {
-                // The range includes a record for each partition that is sent after the request.
+                // Extend the range by one new record per partition, so that the check proves progress on every
+                // partition.
                 int sent = writer.sent.get();
                 readers.forEach(reader -> reader.check(writer, loss == Loss.NONE ? 0 : sent, sent + PARTITIONS));
             }
@@ -173,7 +174,7 @@ final class OperationsClients {
         return reader;
     }
 
-    /** The records that one producer has sent, and where they were acknowledged. Thread-safe. */
+    /** The records that one producer has sent, and the offsets at which they were acknowledged. Thread-safe. */
     private static final class Writer {
         private final String name;
         private final Loss loss;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the commands of {@code docs/operations.md} on simulated machines, while {@link OperationsClients} write and read
- * on another one.
+ * on a separate machine.
  */
 @LongRunning("four nodes on network hosts, which are replaced, removed and upgraded")
 class OperationsTest {
@@ -48,7 +48,8 @@ class OperationsTest {
             clients.check("the start");
             for (MatchResult step : steps.subList(STEPS_BEFORE_CLIENTS, steps.size())) {
                 run(hosts, step, steps);
-                // After an event, the cluster may need the next block to be available.
+                // Check only after code blocks. After an event such as a lost machine, the cluster may be unavailable
+                // until the next block has run.
                 if (step.group(1) != null) {
                     clients.check(step.group());
                 }

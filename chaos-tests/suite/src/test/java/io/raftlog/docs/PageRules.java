@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 /** Checks that the links, class names and paths in the documentation refer to things that exist. */
 class PageRules {
     /**
-     * Matches a relative link. Group 1 is the file, which is empty within a page, and group 2 is the optional anchor.
+     * Matches a relative link. Group 1 is the file (empty for a link within the page), and group 2 is the optional
+     * anchor.
      */
     private static final Pattern LINK = Pattern.compile("]\\(([^)#:]*)(?:#([^)]*))?\\)");
 

@@ -49,7 +49,7 @@ class ReadmeTest {
         assertThat(ReadmeBlocks.java()).containsAnyOf(markedRegion(file), imports + "\n\n" + markedRegion(file));
     }
 
-    /** {@code .ci/outside/run} runs this example. */
+    /** This test does not run the example; {@code .ci/outside/run} does. */
     @Test
     void theSpringExampleMatchesItsSource() throws IOException {
         assertThat(Repository.read("docs/installing.md"))

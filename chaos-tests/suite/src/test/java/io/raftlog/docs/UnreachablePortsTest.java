@@ -89,7 +89,8 @@ class UnreachablePortsTest {
 
     private static void aCableIsPulled(NetworkHosts hosts) {
         hosts.pullCable("rl1");
-        // The node needs 5 s. This deadline is shorter than the others, so that TCP's own timeouts cannot meet it.
+        // The node should notice within 5 s. The deadline is short, so that the test fails if the node relies on TCP's
+        // own timeouts.
         eventually()
                 .atMost(Duration.ofSeconds(25))
                 .untilAsserted(() -> assertThat(hosts.run("rl1", READY))
@@ -115,7 +116,7 @@ class UnreachablePortsTest {
 
     /**
      * Moves rl3 and then rl2 as docs/operations.md says, and repairs their configurations. rl1 is not restarted. Each
-     * node is stopped first, because a node that runs at an unknown address is rightly reported.
+     * node is stopped first, because a running node whose address changes would cause a justified notice.
      */
     private static void machinesMove(NetworkHosts hosts) {
         hosts.run("rl3", "systemctl stop raftlog");
@@ -125,7 +126,7 @@ class UnreachablePortsTest {
                 printf '%%s=%2$s:%%s\\n' listen 9401 raft.listen 9501 kafka.listen 9092 http.listen 9480 >>%1$s
                 """.formatted(CONFIG, hosts.address("rl3")));
         await(hosts, "rl3", JOURNAL, "ready in");
-        // This connects rl3's health check to rl2's old address.
+        // Ask rl3 for the cluster's health, so that rl3 opens a connection to rl2 before rl2 moves.
         String health = HEALTH.replace("127.0.0.1", hosts.address("rl3"));
         await(hosts, "rl3", health, "node 2 has no Kafka port");
 
@@ -146,7 +147,7 @@ class UnreachablePortsTest {
     }
 
     /**
-     * Waits until the cluster is healthy, and each node has logged the end of each of its notices. Then empties the
+     * Waits until the cluster is healthy, and the nodes have logged all their notices as resolved. Then empties the
      * journals, and returns the messages of those notices.
      */
     private static List<String> awaitHealthy(NetworkHosts hosts) {

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 final class DemoHistory {
     private static final String HEADER = "demo-id";
     /**
-     * The reader's process number in the history. Each send uses its record id as process number, so this value cannot
-     * collide.
+     * The reader's process number in the history. Each send uses its record id as its process number, and no record id
+     * is this high.
      */
     private static final long READER = Long.MAX_VALUE;
 

@@ -1,7 +1,7 @@
 package io.raftlog.demo;
 
 /**
- * A record of the demo.
+ * A record that the demo sends.
  *
  * @param id the record's position in the order of sending, from 0
  */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends the records of a source in order, each with its id in a header, and counts the outcomes.
  *
- * <p>{@link #run} is confined to one thread; the counts may be read from any.
+ * <p>{@link #run} is confined to one thread; the counts may be read from any thread.
  */
 final class DemoWriter {
     /**

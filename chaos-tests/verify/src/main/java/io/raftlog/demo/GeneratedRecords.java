@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 
 /**
- * Generated records: random keys, and values with a unique id and a counter per key.
+ * Generates records with random keys. Each value holds a unique id and a per-key counter.
  *
  * <p>Immutable.
  */

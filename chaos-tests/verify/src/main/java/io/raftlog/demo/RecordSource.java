@@ -3,8 +3,8 @@ package io.raftlog.demo;
 import java.io.IOException;
 
 /**
- * A repeatable stream of records. Each reader returns the same records in the same order, without holding them in
- * memory.
+ * A repeatable stream of records. Each pass yields the same records in the same order. The source does not hold the
+ * records in memory.
  */
 interface RecordSource {
     /** Passes all records to the sink, in order. */

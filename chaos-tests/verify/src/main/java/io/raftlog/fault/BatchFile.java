@@ -6,7 +6,8 @@ import java.nio.channels.FileChannel;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of a segment file. It is parsed independently of the node's code, to find the bytes that checksums cover.
+ * The bytes of a segment file. This class finds the bytes that are covered by checksums. Its parser is independent of
+ * the node's code.
  *
  * <p>Confined to one thread.
  */
@@ -43,7 +44,7 @@ record BatchFile(ByteBuffer bytes) {
         return true;
     }
 
-    /** The first position at or after {@code position} that a checksum covers. */
+    /** Returns the position of the first checksummed byte at or after {@code position}. */
     long coveredAt(long position) {
         for (int batch = 0;
                 batch + ATTRIBUTES_OFFSET <= bytes.limit();

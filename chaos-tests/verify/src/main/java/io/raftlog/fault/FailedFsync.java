@@ -9,7 +9,8 @@ public record FailedFsync(int node) implements NodeFault {
 
     @Override
     public void inject(Testbed testbed) {
-        // The fsync fails only once, so a node that retried it would succeed although the data may be lost.
+        // Fail only the first fsync, to catch a node that retries instead of halting. The retry would succeed although
+        // the data may be lost.
         testbed.injectSyscallFault(node, "fsync,fdatasync:error=EIO:when=1");
     }
 

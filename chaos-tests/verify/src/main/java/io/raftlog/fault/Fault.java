@@ -20,8 +20,8 @@ public interface Fault {
     }
 
     /**
-     * Returns whether the fault persists until {@link #heal} is called. Otherwise it is over when {@link #inject}
-     * returns.
+     * Returns whether the fault persists until {@link #heal} is called. If false, the fault is over when
+     * {@link #inject} returns.
      */
     default boolean lasts() {
         return true;

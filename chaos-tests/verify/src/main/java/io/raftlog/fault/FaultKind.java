@@ -32,7 +32,7 @@ public enum FaultKind {
     SLOW("slow"),
     /** Cuts and restores the links of a node repeatedly. */
     FLAP("flap"),
-    /** Breaks all connections of a node with the others once. */
+    /** Resets all connections between a node and the other nodes once. */
     RESET("reset"),
     /** Closes connections in one direction and leaves them open in the other. */
     HALF_CLOSE("half-close"),
@@ -66,7 +66,7 @@ public enum FaultKind {
         DISKS,
         CABLES,
         CLOCKS,
-        /** A node without a replica of some partition. */
+        /** The cluster has more nodes than a partition has replicas, so that a replica can be moved. */
         SPARE_NODE
     }
 

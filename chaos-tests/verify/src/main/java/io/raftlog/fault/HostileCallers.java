@@ -30,7 +30,7 @@ public record HostileCallers(int node, long seed) implements NodeFault {
         Collections.shuffle(attacks, random);
         Victim victim = Victim.of(testbed.cluster(), node, "hostile", Victim.PARTITIONS);
         attacks.forEach(attack -> victim.endure(attack, random));
-        // The topic has one replica, so it would not survive the faults that follow.
+        // Delete the attacked topic: it has only one replica, so it would not survive later faults.
         victim.deleteTopic();
     }
 

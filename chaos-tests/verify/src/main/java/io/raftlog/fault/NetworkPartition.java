@@ -13,7 +13,7 @@ import java.util.Locale;
  * @param state what happens to the bytes that are sent while the links are cut
  */
 public record NetworkPartition(int node, Blocked blocked, LinkState state) implements NodeFault {
-    /** The directions that are cut, as the node sees them. */
+    /** The directions of traffic that are blocked, from the node's point of view. */
     public enum Blocked {
         BOTH,
         OUTBOUND,

@@ -52,9 +52,9 @@ public final class Testbed implements AutoCloseable {
     }
 
     /**
-     * Creates a testbed that routes the traffic between nodes through proxies, starting with the nodes' next start.
-     * Closing the testbed closes the proxies, so the cluster must be reconfigured and restarted before it is used
-     * again.
+     * Creates a testbed that routes the traffic between nodes through proxies. Each node uses the proxies from its next
+     * start on. Closing the testbed closes the proxies, so the cluster must be reconfigured and restarted before it is
+     * used again.
      */
     public static Testbed of(LocalCluster cluster, long seed) {
         return of(cluster, seed, NodeDisks.NONE, NodeCables.NONE);
@@ -132,8 +132,8 @@ public final class Testbed implements AutoCloseable {
 
     /**
      * Restarts a node after its disk was repaired. Waits briefly first, because the node may be about to halt. Also
-     * clears the node's halt notes, as an operator would, because the crash loop guard would otherwise refuse the start
-     * after repeated disk faults.
+     * deletes the notes in which the node recorded its halts, as an operator would. Otherwise {@code CrashLoopGuard}
+     * would refuse to start the node after repeated disk faults.
      */
     void startAfterDiskRepair(int node) {
         awaitStop(node);
@@ -257,7 +257,7 @@ public final class Testbed implements AutoCloseable {
 
     /**
      * Runs {@code ending}, and then closes the network, cables and disks. They are closed even after a failure, because
-     * mounts and namespaces would outlive this process.
+     * mounts and namespaces would otherwise outlive this process.
      */
     private void closeAfter(Runnable ending) {
         try (network;

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Counts acknowledged sends per second, and measures the longest time without any.
+ * Counts acknowledged sends per second, and measures the longest time without an acknowledgement.
  *
  * <p>Thread-safe.
  */
@@ -45,7 +45,10 @@ final class AckRate {
         put(nanos, new Second(now.acknowledged(), now.unknown() + 1));
     }
 
-    /** Records that a valid send failed. The current gap extends at least to this time. */
+    /**
+     * Records that a valid send failed. The current gap between acknowledgements then lasts at least until
+     * {@code nanos}.
+     */
     synchronized void unacknowledged(long nanos) {
         if (started) {
             maxGapNanos = Math.max(maxGapNanos, nanos - lastNanos);

@@ -13,10 +13,15 @@ import java.util.Map;
  * <p>Thread-safe.
  */
 public final class Activity {
-    /** The default period is several times as long as a fault and the recovery from it. */
+    /**
+     * By default, a counter must increase once per this period on average. The period is several times as long as a
+     * fault and the recovery from it.
+     */
     private static final Duration DEFAULT_PERIOD = Duration.ofMinutes(3);
 
-    /** The minimum for a counter: one per {@code period} of the run, and at least {@code minimum}. */
+    /**
+     * The count that a counter must reach: the run's duration divided by {@code period}, but at least {@code minimum}.
+     */
     private record Requirement(Duration period, long minimum) {}
 
     private final Map<String, Long> counts = new LinkedHashMap<>();

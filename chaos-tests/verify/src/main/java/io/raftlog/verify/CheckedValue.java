@@ -29,7 +29,7 @@ public record CheckedValue(long value, String key, int padding) {
         }
     }
 
-    /** Combines a producer's lane number and its counter into a value that is unique within the run. */
+    /** Combines a producer's number ({@code lane}) and its counter into a value that is unique within the run. */
     public static long value(int lane, long counter) {
         if (counter < 0 || counter >= 1L << LANE_SHIFT) {
             throw new IllegalArgumentException("counter " + counter + " does not fit");

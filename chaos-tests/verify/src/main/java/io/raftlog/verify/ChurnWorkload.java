@@ -47,7 +47,9 @@ final class ChurnWorkload implements WorkloadClient {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
-    /** The timeout for each guarantee. It is longer than any fault and the recovery from it. */
+    /**
+     * How long the workload waits for each guarantee to be met. This is longer than any fault and the recovery from it.
+     */
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
     private final LocalCluster cluster;
@@ -73,7 +75,10 @@ final class ChurnWorkload implements WorkloadClient {
         return NAME;
     }
 
-    /** The health checks between faults ignore topics with this prefix, because one of them is always new. */
+    /**
+     * Returns the prefix of this workload's topic names. The health checks between faults ignore these topics, because
+     * at any time one of them may still be starting.
+     */
     private String prefix() {
         return plan.topic() + "-" + NAME + "-";
     }

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeoutException;
  * <p>Confined to one thread.
  */
 final class ClusterObserver implements ClusterHealth {
-    /** A replica that is at most this far behind during writes counts as caught up. */
+    /** While clients are writing, a replica counts as caught up if it lags by at most this many Raft entries. */
     private static final long MAX_ENTRIES_BEHIND = 64;
 
     private static final int REQUEST_TIMEOUT_SECONDS = 10;

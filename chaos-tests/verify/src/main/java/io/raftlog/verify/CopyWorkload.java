@@ -21,7 +21,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>The copy function is called by several threads.
  */
 public final class CopyWorkload implements WorkloadClient {
-    /** The first lane number for the values of copies. Ordinary producers use lower numbers. */
+    /**
+     * The first lane number for copies. A lane number is the producer's part of a unique {@code CheckedValue}. Ordinary
+     * producers use lower numbers.
+     */
     private static final int FIRST_LANE = 1_000;
 
     private static final int MAX_LIFETIME_SECONDS = 20;
@@ -82,7 +85,7 @@ public final class CopyWorkload implements WorkloadClient {
             written.add(ProducerRecord.of(to.topic(), copy.keyBytes(), copy.encode())
                     .withPartition(to.partition()));
         }
-        // An attempt is never recorded as acknowledged, so the availability check must not wait for it.
+        // Exclude the attempt from the availability check, because attempts are never recorded as acknowledged.
         Details details = Details.of("g", copies.group())
                 .with("untimed", true)
                 .with("commit", Map.of(from, record.offset() + 1))

@@ -19,7 +19,9 @@ import java.util.regex.Pattern;
  * <p>Confined to one thread at a time.
  */
 final class DeletedTopics {
-    /** The subdirectories of a data directory that contain entries whose names begin with a partition id. */
+    /**
+     * The subdirectories of a data directory that are searched. The names of their entries begin with a partition id.
+     */
     private static final List<String> DIRECTORIES = List.of("partitions", "raft", "raft/quarantined", "trash");
 
     private static final Pattern ID = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");

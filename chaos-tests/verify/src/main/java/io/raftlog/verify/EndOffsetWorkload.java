@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Queries the end offsets repeatedly. An end offset must never decrease, nor miss a record that was already
- * acknowledged outside of a transaction.
+ * Queries the end offsets repeatedly. An end offset must never decrease. It must also be above every non-transactional
+ * record that was already acknowledged.
  *
  * <p>Confined to its thread.
  */

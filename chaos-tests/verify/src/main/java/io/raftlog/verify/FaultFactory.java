@@ -42,7 +42,7 @@ final class FaultFactory {
     private static final int MAX_FSYNC_DELAY_MS = 300;
     /** The largest clock jump: one year, which exceeds the default retention time. */
     private static final int MAX_JUMP_SECONDS = 365 * 24 * 60 * 60;
-    /** Free space that is below the limit at which a node refuses records, but enough for it to keep running. */
+    /** The free space of a nearly full disk. With this much left, a node refuses records but keeps running. */
     private static final long LOW_SPACE_BYTES = 24 << 20;
 
     private FaultFactory() {}

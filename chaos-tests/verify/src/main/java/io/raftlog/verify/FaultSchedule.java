@@ -13,8 +13,8 @@ import java.util.TreeSet;
 
 /**
  * An endless series of random faults from a seed. Each round contains every kind once, in random order, so that a short
- * run covers as many kinds as possible. One fault in three is combined with a second fault on the same node, if a
- * selected kind is compatible.
+ * run covers as many kinds as possible. One fault in three is combined with a second fault on the same node, if one of
+ * the enabled kinds may overlap it.
  *
  * <p>Confined to one thread.
  */
@@ -36,7 +36,8 @@ public final class FaultSchedule implements Iterator<PlannedFault> {
     private final List<FaultKind> round = new ArrayList<>();
 
     public FaultSchedule(Collection<FaultKind> kinds, long seed) {
-        // Sort the kinds, so that the schedule depends only on the seed and not on their order.
+        // Sort the kinds, so that the schedule depends only on the seed and not on the order in which the kinds were
+        // given.
         this.kinds = List.copyOf(new TreeSet<>(kinds));
         if (this.kinds.isEmpty()) {
             throw new IllegalArgumentException("a schedule needs at least one kind of fault");
@@ -69,7 +70,9 @@ public final class FaultSchedule implements Iterator<PlannedFault> {
                 : planned;
     }
 
-    /** Returns a random second fault to overlap the planned one, or empty if no selected kind is compatible with it. */
+    /**
+     * Returns a random second fault to overlap the planned one, or empty if none of the enabled kinds may overlap it.
+     */
     private Optional<Overlap> overlap(PlannedFault planned) {
         List<FaultKind> possible = kinds.stream()
                 .filter(Overlap.possibleWith(planned.kind())::contains)

@@ -16,8 +16,8 @@ import java.util.TreeSet;
 
 /**
  * One group member, from joining to leaving. It commits the records that it has received, and fetches committed
- * offsets. The history uses two processes for the member, one for polls and one for all other operations, because
- * rebalance callbacks run during a poll and a process can run only one operation at a time.
+ * offsets. The history uses two processes for the member, one for polls and one for all other operations. Two are
+ * needed because rebalance callbacks run during a poll, and a process can run only one operation at a time.
  *
  * <p>Confined to one thread.
  */
@@ -62,8 +62,8 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     }
 
     /**
-     * Commits each partition in a separate request. If a request for several partitions were rejected because of one,
-     * the outcome for the others would be unknown.
+     * Commits each partition in a separate request. If a request for several partitions were rejected because of one
+     * partition, the outcome for the remaining partitions would be unknown.
      */
     boolean commit() {
         for (TopicPartition partition : List.copyOf(uncommitted.keySet())) {

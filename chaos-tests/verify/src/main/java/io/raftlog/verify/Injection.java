@@ -81,8 +81,8 @@ final class Injection {
     }
 
     /**
-     * Returns whether the fault had an effect. A link fault needs traffic or open connections, and an fsync fault must
-     * have stopped the node. All other faults always count.
+     * Returns whether the fault had an effect. A link fault had an effect if there was traffic or an open connection.
+     * An fsync fault had an effect if it stopped the node. All other faults always count as effective.
      */
     private boolean hadEffect() {
         return switch (fault.kind()) {

@@ -33,7 +33,8 @@ final class NodeLogs {
     private final HistoryRecorder recorder;
 
     NodeLogs(List<InjectedFault> faults, HistoryRecorder recorder) {
-        // Convert nanoTime to the wall clock time that logs use. No fault changes the machine's clock.
+        // Convert nanoTime to the wall clock time that logs use. The conversion is safe, because no fault changes this
+        // machine's clock.
         Instant now = Instant.now();
         long nanos = System.nanoTime();
         this.faults = faults.stream()
@@ -47,8 +48,8 @@ final class NodeLogs {
     }
 
     /**
-     * Adds the unexplained log records to the history. Returns a problem for each node that exceeds
-     * {@link #MAX_RECORDS}.
+     * Adds the unexplained log records to the history. Returns a problem description for each node that has more than
+     * {@link #MAX_RECORDS} of them.
      */
     List<String> record(List<NodeReport> nodes) throws IOException {
         List<String> problems = new ArrayList<>();

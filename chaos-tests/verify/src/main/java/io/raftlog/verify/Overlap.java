@@ -80,8 +80,9 @@ public record Overlap(FaultKind kind, Duration after, Duration longer, boolean o
     }
 
     /**
-     * Whether this second fault is healed after the first. A stopped node is never started before its links are healed,
-     * because the node becomes ready only when it can reach a majority.
+     * Whether this second fault is healed after the first. A fault that stops the node always ends after a fault that
+     * isolates it. The restart waits until the node is ready, and the node becomes ready only when it can reach a
+     * majority.
      */
     boolean endsLast(FaultKind first) {
         if (STOPPING.contains(first) && ISOLATING.contains(kind)) {

@@ -24,7 +24,8 @@ import java.util.stream.Stream;
 /**
  * Compares the replicas on the disks of stopped nodes byte by byte. Segment files and aborted transaction indexes are
  * concatenated first, because replicas may roll segments at different offsets. Replicas run retention and compaction
- * independently, so for partitions that use them, only the data that every replica must retain is compared.
+ * independently. In a partition with retention or compaction, the comparison therefore covers only the data that every
+ * replica must retain.
  *
  * <p>Immutable.
  *
@@ -76,7 +77,10 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
         return new ReplicaComparison(existing.size(), bytes, differences);
     }
 
-    /** Compares each replica with the first and adds to {@code differences}. Returns the size of the first replica. */
+    /**
+     * Compares each replica with the first replica, and adds any differences to {@code differences}. Returns the size
+     * of the first replica.
+     */
     private static long compare(String name, Map<Integer, Path> replicas, Cleanup cleanup, List<String> differences)
             throws IOException {
         Map.Entry<Integer, Path> reference = replicas.entrySet().iterator().next();
@@ -196,7 +200,10 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
         return sum;
     }
 
-    /** The files with this suffix, in offset order: each name is a base offset padded to twenty digits. */
+    /**
+     * Returns the files with the suffix {@code kind} in offset order. Sorting by name is enough, because each name is a
+     * base offset padded to twenty digits.
+     */
     private static List<Path> files(Path directory, String kind) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.getFileName().toString().endsWith(kind))

@@ -42,7 +42,8 @@ record RunSummary(
     }
 
     private VerifyResult result(ReportFolder report, CheckerResult checked) {
-        // Skipped faults count as requested, so that a run in which all were skipped is reported as vacuous.
+        // Skipped faults count as requested, so that a run that skipped all its faults is reported as vacuous (too
+        // little was tested).
         boolean faultsWanted = plan.faults().isPresent() || !plan.skipped().isEmpty();
         List<String> vacuous = new ArrayList<>(InsufficientCoverage.reasons(
                 counters.acknowledgedAfterRampUp(), faultsWanted, faults, finalReadCounts));

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to its thread.
  */
 public final class TransactionWorkload implements WorkloadClient {
-    /** The first lane number for this workload's values. Ordinary producers and copiers use lower numbers. */
+    /**
+     * The first lane number of this workload. A lane number is the producer's part of a unique {@code CheckedValue}.
+     * Ordinary producers and {@code CopyWorkload} use lower numbers.
+     */
     private static final int FIRST_LANE = 2_000;
 
     private static final int MAX_TRANSACTIONS = 100;
@@ -130,7 +133,8 @@ public final class TransactionWorkload implements WorkloadClient {
             sender.abort();
             return true;
         } catch (RaftlogException e) {
-            // Skip the fenced commit later, because Kafka's producer does not allow a commit while an abort is pending.
+            // Forget this producer, so that commitFenced() does not use it. Kafka's producer does not allow a commit
+            // while an abort is pending.
             predecessor = null;
             sender.abandon();
             return false;

@@ -218,7 +218,7 @@ public final class Verification {
     private static List<String> awaitHealthy(
             ClientLibrary clients, Optional<Testbed> testbed, WorkloadPlan workload, Duration timeout)
             throws InterruptedException {
-        // For a local cluster, always use raftlog's admin API, because it reports more than Kafka's.
+        // For a local cluster, always use raftlog's admin API, because it reports more detail than Kafka's admin API.
         try (ClusterHealth health = testbed.isPresent()
                 ? new ClusterObserver(testbed.get().cluster().clientConfig(), workload)
                 : clients.health(workload)) {

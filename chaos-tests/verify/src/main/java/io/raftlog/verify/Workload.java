@@ -79,8 +79,8 @@ final class Workload implements AutoCloseable {
 
     /**
      * Starts the clients in stages: producers and consumers, then transactions, then the workloads that only this
-     * client library supports. If all clients started at once, nodes with cold JVMs would miss the short request
-     * timeouts, and the retries would keep them overloaded.
+     * client library supports. If all clients started at once, requests to nodes with cold JVMs would time out, and the
+     * retries would keep them overloaded.
      */
     void start() throws InterruptedException {
         for (int i = 0; i < threads.size(); i++) {
@@ -93,8 +93,8 @@ final class Workload implements AutoCloseable {
     }
 
     /**
-     * Waits until one second's worth of sends is acknowledged. Returns silently after the timeout, because the checker
-     * reports such a gap.
+     * Waits until as many sends are acknowledged as the workload plans per second. A timeout is not an error here,
+     * because the checker reports long periods without acknowledgements.
      */
     private void awaitOneSecondOfSends() throws InterruptedException {
         double target = counters.acknowledged() + rate;

@@ -31,7 +31,7 @@ final class WorkloadCounters {
         return activities;
     }
 
-    /** When sends were acknowledged. */
+    /** Returns the acknowledged sends per second, and the longest gap between them. */
     AckRate ackRate() {
         return ackRate;
     }
@@ -46,8 +46,8 @@ final class WorkloadCounters {
     }
 
     /**
-     * Records that a valid send failed, which extends the current gap. The caller counts the send separately as refused
-     * or unknown.
+     * Records that a valid send failed, which extends the current gap between acknowledgements. The caller counts the
+     * send separately as refused or unknown.
      */
     void unacknowledged() {
         ackRate.unacknowledged(System.nanoTime());

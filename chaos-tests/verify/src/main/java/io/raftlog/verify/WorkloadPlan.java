@@ -65,7 +65,7 @@ public record WorkloadPlan(
         return name.equals(topic) || name.startsWith(ownName(""));
     }
 
-    /** One plan for each topic of the run, this one first. */
+    /** Returns one plan for each topic of the run, beginning with this plan. */
     public List<WorkloadPlan> topics() {
         return copiers == 0 ? List.of(this) : List.of(this, copies());
     }

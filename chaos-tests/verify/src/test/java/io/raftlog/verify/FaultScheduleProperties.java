@@ -72,7 +72,9 @@ class FaultScheduleProperties {
                 .doesNotContain(FaultKind.RESTART);
     }
 
-    /** Healing a stopped node waits until it is ready, which requires that it can reach a majority. */
+    /**
+     * Restarting a stopped node blocks until the node is ready, and it becomes ready only if it can reach a majority.
+     */
     @Property
     void aStoppedNodeIsStartedOnlyAfterItsLinksAreHealed(@ForAll FaultKind first, @ForAll boolean outlasts) {
         Set<FaultKind> severed = Set.of(FaultKind.CUT, FaultKind.ONE_WAY, FaultKind.FLAP, FaultKind.UNPLUG);

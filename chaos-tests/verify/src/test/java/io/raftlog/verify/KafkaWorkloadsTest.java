@@ -48,7 +48,8 @@ class KafkaWorkloadsTest {
 
             assertThat(result.examples()).isEmpty();
             assertThat(result.problems()).isEmpty();
-            // Check only the Kafka workloads for coverage. On a slow machine, the others may do too little.
+            // Only the Kafka workloads must have done enough work for a meaningful check. On a slow machine, the SDK's
+            // workloads may do too little.
             assertThat(result.vacuous())
                     .noneMatch(reason -> result.workloads().keySet().stream().anyMatch(reason::startsWith));
             assertThat(result.workloads())

@@ -14,10 +14,10 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Reads records, either from partitions that the application assigns, or as a member of a consumer group
- * ({@link ConsumerBuilder#group}), where each partition is read by one member. A consumer receives only records that
- * are on disk on a majority of replicas, so a record that it has received is never lost. Records are delivered once and
- * in offset order. The records of a transaction are visible once it is committed; those of an aborted transaction never
- * are.
+ * ({@link ConsumerBuilder#group}). In a group, each partition is read by one member. A consumer receives only records
+ * that are on disk on a majority of replicas, so a record that it has received is never lost. Records are delivered
+ * once and in offset order. The records of a transaction are visible once it is committed; those of an aborted
+ * transaction never are.
  *
  * <p>The position of a partition is the offset of the record that the next {@link #poll} returns first. Records after
  * it are prefetched in the background, up to {@link ConsumerBuilder#prefetchBytes}.
@@ -92,7 +92,8 @@ public interface Consumer<K, V> extends AutoCloseable {
 
     /**
      * Returns the last stable offset of each partition. This is the first offset of the oldest open transaction, if
-     * there is one. Otherwise it is greater than the offset of every record that was acknowledged before this call.
+     * there is one. Without an open transaction, the result is greater than the offset of every record that was
+     * acknowledged before this call.
      */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
 
@@ -125,7 +126,7 @@ public interface Consumer<K, V> extends AutoCloseable {
      */
     void rewind(Map<TopicPartition, Long> nextOffsets);
 
-    /** The committed offsets of the group. Partitions without one are left out. */
+    /** The committed offsets of the group. Partitions without a committed offset are omitted. */
     Map<TopicPartition, Long> committed(Collection<TopicPartition> partitions);
 
     /** Returns this consumer's group membership, or empty if it has no group. May be called from any thread. */
@@ -139,8 +140,8 @@ public interface Consumer<K, V> extends AutoCloseable {
 
     /**
      * Closes the consumer and leaves its group. If automatic commits are enabled, the offsets of processed records are
-     * committed first. The records of the last poll do not count as processed, because no later poll has confirmed
-     * them.
+     * committed first. The records of the last poll do not count as processed, because records count as processed only
+     * when the next poll begins.
      */
     @Override
     void close();

@@ -8,9 +8,9 @@ public interface ConsumerBuilder<K, V> {
     /**
      * Sets where to start reading a partition that has no position. Default: the log start offset.
      *
-     * <p>In a group, this applies to partitions without a committed offset. An offset that is looked up by time or at
-     * the end is committed immediately, so that the next owner starts at the same offset. A partition that was added
-     * after the group began to read its topic is always read from its beginning.
+     * <p>In a group, this applies to partitions without a committed offset. If the consumer starts at a time or at the
+     * end, it commits the resulting offset immediately. The partition's next owner then starts at the same offset. A
+     * partition that was added after the group began to read its topic is always read from its beginning.
      */
     ConsumerBuilder<K, V> startFrom(StartFrom start);
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * A record that was read. Key and value are decoded on access, so a record that cannot be decoded does not affect
  * others.
  *
- * <p>Immutable. Keeps the fetched batch that contains it in memory.
+ * <p>Immutable. A reference to a record keeps its whole fetched batch in memory.
  */
 public final class ConsumerRecord<K, V> {
     private final TopicPartition topicPartition;

@@ -12,8 +12,8 @@ public enum OnTruncated {
     /** Continue at the log start offset. */
     EARLIEST,
     /**
-     * Continue at the end offset. If a recovery from a lost majority has truncated the partition, continue with the
-     * first record written after the truncation.
+     * Continue at the end offset. But if the partition was truncated when the cluster recovered from losing a majority,
+     * continue with the first record written after the truncation.
      */
     LATEST
 }

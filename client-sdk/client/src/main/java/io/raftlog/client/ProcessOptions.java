@@ -8,8 +8,8 @@ import java.time.Duration;
  *
  * <p>Immutable.
  *
- * @param handling the concurrency and retry options. They work as for a {@link RecordHandler}, except that a dead
- *     letter is written in the transaction that commits its record's offset, and that a record counts as in flight
+ * @param handling the concurrency and retry options. They work as for a {@link RecordHandler}, with two differences. A
+ *     dead letter is written in the transaction that commits the failed record's offset. A record counts as in flight
  *     until it is committed
  * @param commitInterval how long output is collected before its transaction is committed
  */

@@ -33,8 +33,9 @@ public interface RaftlogClient extends AutoCloseable {
 
     /**
      * Plans or begins a recovery from a lost majority, as {@code raftlog cluster recover} does. This method is not part
-     * of {@link Admin}, because a client cannot connect to a cluster without a majority. Blocks until a node has
-     * responded; the nodes then complete the recovery themselves. <b>A recovery may lose acknowledged records.</b>
+     * of {@link Admin}, because an {@code Admin} needs a connected client, and connecting fails while the majority is
+     * lost. Blocks until a node has responded; the nodes then complete the recovery themselves. <b>A recovery may lose
+     * acknowledged records.</b>
      *
      * @param planId the {@link RecoveryReport#planId} of an earlier dry run; may be empty in a dry run
      * @throws RefusedException if no Raft group has lost its majority, or the plan has changed since the dry run

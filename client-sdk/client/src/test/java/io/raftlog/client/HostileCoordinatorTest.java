@@ -49,8 +49,8 @@ class HostileCoordinatorTest {
             GetMetadataResponse.class);
 
     /**
-     * The heartbeat rate above which the client is in a busy loop. It allows four heartbeats, including retries, per
-     * minimum interval of 10 ms.
+     * The heartbeat rate above which the client is in a busy loop. The rate equals four heartbeats, including retries,
+     * per 10 ms, which is the minimum heartbeat interval.
      */
     private static final int MAX_HEARTBEATS_PER_SECOND = 400;
 

@@ -38,7 +38,7 @@ class OldMetadataTest {
             assertThat(metadata.topic("orders").join().partitionCount()).isEqualTo(4);
 
             for (int i = 0; i < 6; i++) {
-                // Each of these calls rotates the node that is tried first.
+                // This call only makes the client try a different node first in the next request.
                 router.initProducer().join();
                 assertThat(metadata.all().join().topic("orders").orElseThrow().partitionCount())
                         .isEqualTo(4);

@@ -227,7 +227,8 @@ class ProcessTest {
         pay("1");
         CompletableFuture<Void> readAgain = new CompletableFuture<>();
         AtomicInteger calls = new AtomicInteger();
-        // The coordinator calls are: 1 start offsets, 2 begin, 3 commit, 4 abort, 5 the first call of the next commit.
+        // The coordinator calls are numbered: 1 fetch of the start offsets, 2 begin, 3 commit, 4 abort, 5 the first
+        // call of the next commit.
         UnreliableCoordinator unreliable = new UnreliableCoordinator(coordinator, () -> {
             int call = calls.incrementAndGet();
             if (call == 5) {

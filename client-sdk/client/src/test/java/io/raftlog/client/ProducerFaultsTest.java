@@ -209,7 +209,8 @@ class ProducerFaultsTest {
         clock.freeze();
         try {
             CompletableFuture<RecordMetadata> sent = send(producer, 0, 1).get(0);
-            // The first backoff is about 10 ms. The producer's only other timer is its sweep, after 25 ms.
+            // The first backoff is about 10 ms. The producer's only other timer fires every 25 ms, so a timer that is
+            // due within 20 ms is the backoff.
             await().until(() -> clock.hasTimerWithin("raftlog-producer", Duration.ofMillis(20)));
             clock.advance(DELIVERY_TIMEOUT);
             return sent;

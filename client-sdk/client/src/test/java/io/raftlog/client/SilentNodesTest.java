@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the client against powered-off machines, which neither accept nor refuse connections and do not respond on open
- * ones.
+ * connections.
  */
 class SilentNodesTest {
     /** The number of changes to make. Changes are sent round-robin, so every node is tried first at least once. */

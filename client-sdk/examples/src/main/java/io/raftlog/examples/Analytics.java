@@ -84,7 +84,10 @@ public final class Analytics {
                         "dsl.store.suppliers.class", BuiltInDslStoreSuppliers.InMemoryDslStoreSuppliers.class)));
     }
 
-    /** Serves the page with the charts, and the counts of the last two minutes, which the page polls every second. */
+    /**
+     * Serves the web page with the charts. Also serves the counts of the last two minutes, which the page polls every
+     * second.
+     */
     private static void serve(KafkaStreams streams, int port) throws IOException {
         var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
         server.createContext("/", request -> {

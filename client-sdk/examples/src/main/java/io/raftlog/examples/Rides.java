@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * An example of ride sharing. Drivers and customers report their positions about once a second. Two views are computed
- * from the same events: the distance of your driver, and the price in each district. Some events arrive late, and some
+ * from the same events: the distance to your driver, and the price in each district. Some events arrive late, and some
  * are duplicated.
  */
 public final class Rides {
@@ -25,7 +25,7 @@ public final class Rides {
     private static final String REQUESTS = "ride-requests";
     private static final Duration WINDOW = Duration.ofSeconds(30);
 
-    /** The position of a driver or passenger, in kilometres, and its time by the sender's clock. */
+    /** The position of a driver or passenger, in kilometres, with a timestamp from the sender's clock. */
     record Position(long atMs, double x, double y) {
         static final Serde<Position> SERDE = Serdes.string().map(Position::parse, Position::text);
 

@@ -12,7 +12,10 @@ import java.util.function.Supplier;
 /** Waits for other processes by polling. */
 final class Await {
     private static final long POLL_INTERVAL_MS = 20;
-    /** Twice the client's request timeout, so that the client's own error comes first. */
+    /**
+     * How long to wait for a response. It is twice the client's request timeout, so that the client times out first and
+     * reports its own error.
+     */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(1);
 
     private Await() {}

@@ -33,8 +33,9 @@ public interface ClusterControl {
     int metadataLeader();
 
     /**
-     * {@link #kill Kills} the leader of a partition and returns its node number. First waits a few seconds for the
-     * running followers to catch up, because a newly created partition might otherwise be unable to elect a new leader.
+     * {@link #kill Kills} the leader of a partition and returns its node number. Before the kill, this method waits up
+     * to a few seconds for the running followers to catch up. Otherwise a newly created partition might be unable to
+     * elect a new leader.
      */
     int killLeader(String topic, int partition);
 
@@ -52,7 +53,7 @@ public interface ClusterControl {
 
     /**
      * Partitions a node from all other nodes in both directions, until {@link #heal} is called. Clients can still reach
-     * every node. Bytes that are sent during the partition are delivered when it is healed.
+     * every node. Bytes that the nodes send to each other in the meantime are delivered when the network is healed.
      */
     void cut(int node);
 

@@ -46,14 +46,15 @@ final class ClusterLease {
     }
 
     /**
-     * Heals the cluster for the next test, and empties it unless it is persistent. Discards the cluster if either step
-     * fails, or if its membership has changed.
+     * Heals the cluster for the next test, and deletes its topics and groups unless the test set {@code reset = false}.
+     * Discards the cluster if either step fails, or if the set of nodes has changed.
      */
     void end() {
         control.end();
         boolean restored = false;
         try {
-            // The cluster is healed first, because closing a client waits until its buffered records are acknowledged.
+            // Heal the cluster before closing the clients. Closing waits until buffered records are acknowledged, which
+            // needs a working cluster.
             cluster.heal();
             if (client != null) {
                 client.close();

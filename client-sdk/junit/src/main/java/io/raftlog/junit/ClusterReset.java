@@ -33,7 +33,8 @@ final class ClusterReset {
 
     /** Deletes all groups and topics. Throws, with the reason, if something cannot be deleted. */
     void run() {
-        // Groups are deleted first, with a short wait: a consumer that was just closed may still be leaving.
+        // Delete the groups first. Retry for a short time, because a consumer that was just closed may still be a
+        // member of its group.
         awaitEmpty(LEAVE_TIMEOUT, this::groups);
         awaitEmpty(DELETE_TIMEOUT, () -> groups().or(this::topics).or(this::replicas));
     }

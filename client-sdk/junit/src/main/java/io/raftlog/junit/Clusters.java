@@ -17,15 +17,15 @@ final class Clusters implements AutoCloseable {
         this.persistent = persistent;
     }
 
-    /** Returns clusters whose topics and groups are deleted after each test. */
+    /** Returns a registry of clusters whose topics and groups are deleted after each test. */
     static Clusters resetting() {
         return new Clusters(false);
     }
 
     /**
-     * Returns a registry for at most one cluster, which keeps its topics and groups and publishes its addresses as
-     * system properties. A second cluster is refused, because a cached Spring context would silently stay connected to
-     * the first.
+     * Returns a registry for at most one cluster. That cluster keeps its topics and groups between tests, and its
+     * addresses are published as system properties. A second cluster is refused, because a cached Spring context would
+     * silently stay connected to the first.
      */
     static Clusters persistent() {
         return new Clusters(true);
@@ -35,7 +35,10 @@ final class Clusters implements AutoCloseable {
         return persistent;
     }
 
-    /** Starts the cluster if there is none. After a failed start, later tests fail at once instead of trying again. */
+    /**
+     * Returns the cluster with this number of nodes, and starts it if necessary. After a failed start, later tests fail
+     * at once instead of trying again.
+     */
     synchronized SharedCluster of(int nodes) {
         RaftlogClusterException before = failed.get(nodes);
         if (before != null) {

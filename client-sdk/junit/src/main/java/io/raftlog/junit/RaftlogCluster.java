@@ -16,9 +16,9 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * {@link ClusterControl} to inject faults.
  *
  * <p>The first test that needs the cluster starts it, which takes a few seconds. All tests of this JVM with the same
- * number of nodes share it, one at a time. Every test begins with all nodes ready, no topics and no consumer groups:
- * faults are healed after each test, and everything that it created is deleted. If that is not possible, the test that
- * caused it fails, and the next one gets a new cluster. For an application that outlives a test, such as a cached Spring
+ * number of nodes share it, one at a time. Every test begins with all nodes ready, no topics and no consumer groups.
+ * After each test, faults are healed and everything that the test created is deleted. If this cleanup fails, the test
+ * fails, and the next test gets a new cluster. For an application that outlives a test, such as a cached Spring
  * context, see {@link #reset}.
  *
  * <p>If JUnit runs tests in parallel, tests with this annotation run one at a time, but concurrently with other tests.

@@ -32,14 +32,14 @@ final class RaftlogClusterExtension
     private static final Set<Class<?>> INJECTED = Set.of(RaftlogClient.class, Admin.class, ClusterControl.class);
 
     /**
-     * This field is static, because a build tool may launch JUnit once for each class, while Spring caches its contexts
-     * for the whole JVM.
+     * Spring caches its contexts for the whole JVM, so their cluster must live equally long. A static field ensures
+     * this even if a build tool launches JUnit once for each class.
      */
     private static final Clusters PERSISTENT = Clusters.persistent();
 
     /**
-     * Starts a persistent cluster early. With {@code Lifecycle.PER_CLASS}, Spring loads its context, which needs the
-     * cluster, before JUnit calls {@link #beforeAll}.
+     * Starts the cluster for {@code reset = false} before the test class is instantiated. {@link #beforeAll} would be
+     * too late: with {@code Lifecycle.PER_CLASS}, Spring loads its context earlier, and that context needs the cluster.
      */
     @Override
     public void preConstructTestInstance(TestInstanceFactoryContext factory, ExtensionContext context) {
@@ -91,8 +91,8 @@ final class RaftlogClusterExtension
     }
 
     /**
-     * Gives the test or class a lease, unless it has one. The lease is stored under the context's unique id, because a
-     * test's store inherits the entries of its class's store.
+     * Gives the test or class a lease, unless it has one. The lease is stored under the context's unique id. With a
+     * fixed key, a test would find the lease of its class, because JUnit's stores inherit entries.
      */
     private static void lease(ExtensionContext context, RaftlogCluster cluster) {
         ExtensionContext.Store store = context.getStore(NAMESPACE);

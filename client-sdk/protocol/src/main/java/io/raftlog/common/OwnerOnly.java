@@ -47,7 +47,10 @@ public final class OwnerOnly {
         return FileChannel.open(file, all, FILE);
     }
 
-    /** Creates the file as {@link #open} does, or replaces its content. */
+    /**
+     * Writes the text to the file, replacing any content. The file is opened with {@link #open}, so a new file gets
+     * mode 0600.
+     */
     public static void write(Path file, String text) throws IOException {
         try (var out =
                 Channels.newOutputStream(open(file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING))) {

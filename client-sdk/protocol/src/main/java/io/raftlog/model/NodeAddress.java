@@ -65,9 +65,9 @@ public record NodeAddress(String host, int port) {
     }
 
     /**
-     * Like {@link #requireDialable}, but checks only the host. gRPC and Ratis extract the host with a URI parser.
-     * Without this check, they would fail much later if the parser finds no host, or connect to the wrong machine if it
-     * finds only a part of the name.
+     * Like {@link #requireDialable}, but checks only the host. gRPC and Ratis extract the host with a URI parser, so
+     * that parser must accept the whole name. Otherwise they would fail much later, or use only a part of the name and
+     * connect to the wrong machine.
      */
     public void requireDialableHost() {
         if (host.length() > MAX_HOST_LENGTH) {

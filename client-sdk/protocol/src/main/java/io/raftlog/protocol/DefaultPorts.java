@@ -1,6 +1,9 @@
 package io.raftlog.protocol;
 
-/** The default ports of a node. Several nodes on one machine add the same offset to all four. */
+/**
+ * The default ports of a node. When several nodes run on one machine, each node shifts all four ports by an offset of
+ * its own.
+ */
 public final class DefaultPorts {
     public static final int CLIENT = 9401;
     public static final int KAFKA = 9092;

@@ -8,8 +8,8 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /**
- * Counts the objects that parsing a protobuf message would create: elements of repeated fields, and unknown fields. Two
- * bytes on the wire can become a hundred bytes of objects, so the size of a message does not bound its cost.
+ * Counts the objects that parsing a protobuf message would create: elements of repeated fields, and unknown fields. A
+ * size limit alone does not protect the heap, because two bytes on the wire can become a hundred bytes of objects.
  */
 public final class MessageEntries {
     private MessageEntries() {}

@@ -15,7 +15,7 @@ public final class Names {
     /** The regular expression that every name must match. "." and ".." match it, but are not allowed. */
     public static final String RULE = "[a-zA-Z0-9._-]{1," + MAX_LENGTH + "}";
 
-    /** The longest string of Kafka's protocol, in bytes of UTF-8. */
+    /** The maximum length of a string in Kafka's protocol, in UTF-8 bytes. */
     public static final int MAX_ID_BYTES = Short.MAX_VALUE;
 
     /**
@@ -69,7 +69,10 @@ public final class Names {
         return escaped(shown);
     }
 
-    /** Escapes control characters as in a shell's {@code $'..'}, so that the text prints on one line of a terminal. */
+    /**
+     * Escapes control characters with the backslash syntax of a shell's {@code $'..'} strings, so that the text prints
+     * on one line of a terminal.
+     */
     public static String escaped(String text) {
         return CONTROL.matcher(text)
                 .replaceAll(

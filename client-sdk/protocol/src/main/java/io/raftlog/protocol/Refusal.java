@@ -3,7 +3,8 @@ package io.raftlog.protocol;
 import java.util.List;
 
 /**
- * Why a request was refused: an error code, a message that names the value and the rule, and what to do next.
+ * Why a request was refused: an error code, a message that names the offending value and the violated rule, and a hint
+ * on what to do next.
  *
  * <p>Immutable.
  *

@@ -4,7 +4,10 @@ package io.raftlog.protocol;
 public enum Severity {
     /** The operator must act. The cluster is not healthy. */
     PROBLEM,
-    /** The finding may be intended, or the node cannot judge it. The cluster stays healthy. */
+    /**
+     * The reported condition may be intentional, or the node cannot tell whether it is harmful. The cluster still
+     * counts as healthy.
+     */
     WARNING,
     /** A past event that needs no action. */
     RESOLVED

@@ -16,7 +16,8 @@ import java.nio.ByteBuffer;
 public record BatchHeader(
         long baseOffset, long nextOffset, int sizeInBytes, int count, long maxTimestamp, boolean control) {
     /**
-     * Reads the header at an index of the buffer, which must contain {@link RecordBatch#HEADER_BYTES} from there on.
+     * Reads the header that starts at {@code index}. The buffer must have at least {@link RecordBatch#HEADER_BYTES}
+     * bytes from that index on.
      *
      * @throws CorruptBatchException if this is not a valid header
      */

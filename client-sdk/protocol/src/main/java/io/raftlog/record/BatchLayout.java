@@ -20,7 +20,10 @@ final class BatchLayout {
     static final int COUNT = 57;
     static final int RECORDS = 61;
 
-    /** The size of the base offset and length fields, which the length field does not count. */
+    /**
+     * The combined size of a batch's first two fields, base offset and length. The value of the length field excludes
+     * these bytes.
+     */
     static final int LOG_OVERHEAD = 12;
 
     /** The smallest size of a record header: one byte each for its key length and value length. */

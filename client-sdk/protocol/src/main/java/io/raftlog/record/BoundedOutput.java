@@ -50,15 +50,17 @@ final class BoundedOutput extends OutputStream {
     }
 
     /**
-     * Ensures capacity for {@code bytes} more bytes. A negative value is an integer overflow, and exceeds the limit.
+     * Ensures capacity for {@code bytes} more bytes. A negative value comes from an integer overflow, and is treated as
+     * exceeding the limit.
      */
     void reserve(int bytes) {
         if (bytes < 0 || bytes > room()) {
             throw limitExceeded();
         }
         if (bytes > array.length - size) {
-            // A large array grows to twice its used size instead of twice its capacity. A sliding window discards old
-            // bytes and needs room for only one more block, so doubling its capacity would waste memory.
+            // A large array grows to twice its used size instead of twice its capacity. This saves memory when a codec
+            // uses the array as a sliding window, because the codec discards old bytes and needs room for only one more
+            // block.
             long doubled = Math.max(MIN_CAPACITY, 2L * (array.length < LARGE_BYTES ? array.length : size));
             array = Arrays.copyOf(array, (int) Math.min(maxBytes, Math.max(doubled, (long) size + bytes)));
         }
@@ -70,8 +72,8 @@ final class BoundedOutput extends OutputStream {
     }
 
     /**
-     * Removes the first {@code bytes}, so that the array serves as a sliding window. They still count towards the
-     * limit.
+     * Removes the first {@code bytes}, so that the array serves as a sliding window. The removed bytes still count
+     * towards the size limit.
      */
     void discard(int bytes) {
         if (bytes > 0) {
@@ -85,7 +87,7 @@ final class BoundedOutput extends OutputStream {
         size = 0;
     }
 
-    /** Appends some bytes of the stream; returns false at its end. */
+    /** Reads some bytes from the stream and appends them. Returns false at the end of the stream. */
     boolean readFrom(InputStream in) throws IOException {
         if (room() == 0) {
             if (in.read() >= 0) {

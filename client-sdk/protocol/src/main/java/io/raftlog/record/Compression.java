@@ -19,15 +19,15 @@ abstract class Compression {
     private static final Set<CompressionCodec> USABLE =
             Collections.synchronizedSet(EnumSet.noneOf(CompressionCodec.class));
 
-    /** How many bytes an {@link #encoder} may reserve in its target beyond those that it writes. */
+    /** How many bytes an {@link #encoder} may reserve in its output buffer, in addition to the bytes that it writes. */
     static final int MAX_RESERVE_BYTES = 128 << 10;
 
     /** Decompresses its input incrementally. Confined to one thread. */
     interface Decoder extends AutoCloseable {
         /**
-         * Appends the next piece, which may be empty, to {@code target}.
+         * Appends the next piece of decompressed data, which may be empty, to {@code target}.
          *
-         * @return false at the end
+         * @return false at the end of the input
          * @throws CorruptBatchException if the bytes are invalid, or the result exceeds the target's bound
          */
         boolean next(BoundedOutput target);
@@ -82,7 +82,7 @@ abstract class Compression {
         compress(CodecAndLevel.of(codec).level(), source, begin, end, target);
     }
 
-    /** Like {@link #encoder}, at the codec's highest level. */
+    /** Returns an {@link #encoder} that uses the codec's highest compression level. */
     OutputStream bestEncoder(int expectedBytes, BoundedOutput target) throws IOException {
         return encoder(CodecAndLevel.of(codec).level(), expectedBytes, target);
     }

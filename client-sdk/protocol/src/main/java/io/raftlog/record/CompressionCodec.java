@@ -27,7 +27,7 @@ public enum CompressionCodec {
         this.id = id;
     }
 
-    /** The number in a batch's attributes. */
+    /** The number that identifies this codec in a batch's attributes. */
     public int id() {
         return id;
     }

@@ -16,7 +16,10 @@ public final class EmptyBatch {
         return spanning(baseOffset, nextOffset, leaderEpoch, RecordBatch.NO_TIMESTAMP);
     }
 
-    /** Like {@link #spanning(long, long, int)}, with the largest timestamp of the batches that are replaced. */
+    /**
+     * Like {@link #spanning(long, long, int)}, but also stores {@code maxTimestamp}, the largest timestamp of the
+     * replaced batches.
+     */
     public static ByteBuffer spanning(long baseOffset, long nextOffset, int leaderEpoch, long maxTimestamp) {
         if (baseOffset < 0 || nextOffset <= baseOffset || nextOffset - baseOffset - 1 > Integer.MAX_VALUE) {
             throw new IllegalArgumentException("invalid batch: offsets " + baseOffset + " to " + nextOffset);

@@ -71,7 +71,7 @@ final class FieldReader {
         throw new CorruptBatchException("the varint that ends at byte " + position + " has more than 64 bits");
     }
 
-    /** Skips {@code length} bytes, none for −1 (null), and returns the position before them. */
+    /** Skips {@code length} bytes and returns the previous position. A length of −1 means null and skips nothing. */
     int skip(int length) {
         if (length < -1 || length > limit - position) {
             throw new CorruptBatchException(

@@ -27,7 +27,7 @@ public final class KeyPartitioner {
         return murmur2(ByteBuffer.wrap(key));
     }
 
-    /** Hashes the bytes from position to limit. Moves neither. */
+    /** Hashes the bytes from position to limit. Does not change the buffer. */
     public static int murmur2(ByteBuffer key) {
         ByteBuffer bytes = key.slice().order(ByteOrder.LITTLE_ENDIAN);
         int length = bytes.limit();

@@ -77,7 +77,10 @@ public final class Record {
         return length < 0 ? null : bytes.slice(position, length);
     }
 
-    /** Records are equal if offset, timestamp, key, value and headers are, even if they come from different batches. */
+    /**
+     * Records are equal if offset, timestamp, key, value and headers are equal, even if the records come from different
+     * batches.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Record that

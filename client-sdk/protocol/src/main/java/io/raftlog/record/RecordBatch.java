@@ -133,7 +133,10 @@ public final class RecordBatch {
                 : OptionalLong.empty();
     }
 
-    /** The base of the records' timestamp deltas. With a delete horizon, it is not the timestamp of any record. */
+    /**
+     * The base of the records' timestamp deltas. If the batch has a delete horizon, this field holds the horizon
+     * instead of a record's timestamp.
+     */
     public long baseTimestamp() {
         return bytes.getLong(BatchLayout.BASE_TIMESTAMP);
     }
@@ -188,7 +191,7 @@ public final class RecordBatch {
 
     /**
      * The first {@link #PREFIX_BYTES} bytes of this batch with the given offset and epoch, in a new buffer. The CRC
-     * does not cover them, so the remaining bytes can be stored unchanged.
+     * does not cover this prefix, so the remaining bytes can be stored unchanged.
      */
     public ByteBuffer stampedPrefix(long baseOffset, int leaderEpoch) {
         return ByteBuffer.allocate(PREFIX_BYTES)

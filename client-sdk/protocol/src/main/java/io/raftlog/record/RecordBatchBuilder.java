@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordBatchBuilder {
     /**
-     * The size of the builder's first array, unless a full batch is smaller. The array doubles in size as needed, up to
-     * the size of a full batch.
+     * The initial size of the builder's array, or the batch size limit if that is smaller. The array doubles as needed,
+     * up to that limit.
      */
     public static final int FIRST_CAPACITY = 4 << 10;
 
@@ -60,8 +60,8 @@ public final class RecordBatchBuilder {
 
     /** An upper bound for the size of a batch with only this record, before compression. */
     public static long upperBound(@Nullable ByteBuffer key, @Nullable ByteBuffer value, List<RecordHeader> headers) {
-        // The terms are the largest sizes of: length, attributes, timestamp delta, offset delta, key length, value
-        // length and header count.
+        // The numbers are the maximum encoded sizes of these fields: length, attributes, timestamp delta, offset delta,
+        // key length, value length and header count.
         long maxSize = HEADER_BYTES + 5 + 1 + 10 + 5 + 5 + 5 + 5;
         maxSize += (key == null ? 0 : key.remaining()) + (long) (value == null ? 0 : value.remaining());
         for (RecordHeader header : headers) {
@@ -75,7 +75,7 @@ public final class RecordBatchBuilder {
      * Adds a record. Returns false, and changes nothing, if the batch would exceed its size; the first record is always
      * accepted. The positions of the buffers do not change.
      *
-     * @param timestampMs since 1970; −1 for none
+     * @param timestampMs milliseconds since 1970; −1 for none
      * @throws IllegalArgumentException if the record fits into no batch, or the timestamp is below −1
      */
     public boolean tryAppend(

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch that its producer compressed well may outgrow {@link RecordBatch#MAX_BYTES} at the codec's default level.
  * Such a batch is recompressed at the highest level, with another codec if necessary.
  *
- * <p>The records are streamed twice, to select and to copy them, so only the rewritten batch is held in memory.
+ * <p>The records are streamed twice: once to select them, and once to copy them. Only the rewritten batch is held in
+ * memory.
  */
 public final class RecordBatchFilter {
     /** Decides which records to keep. */
@@ -78,8 +79,8 @@ public final class RecordBatchFilter {
      *
      * @param newHorizonMs the delete horizon to set if one is needed
      * @throws CorruptBatchException if the records cannot be decoded
-     * @throws IllegalStateException if the remaining records fit into no batch. The caller must not continue with the
-     *     original: its obsolete records would reappear once their tombstones are removed
+     * @throws IllegalStateException if the remaining records fit into no batch. The caller must not keep the original
+     *     batch instead, because its obsolete records would reappear once their tombstones are removed
      */
     public static Filtered filter(RecordBatch batch, Rule rule, long newHorizonMs, int maxDecompressedBytes) {
         if (batch.count() == 0) {

@@ -27,8 +27,8 @@ public final class RecordBatchValidator {
     public static final int MAX_RECORD_ERRORS = 10_000;
 
     /**
-     * The number of record errors that are reported for a batch of any size. One more is reported for each
-     * {@link #BYTES_PER_RECORD_ERROR} bytes on the wire, so that a refusal takes about as much memory as its batch.
+     * The base limit on the record errors reported for a batch. The limit grows by one for each
+     * {@link #BYTES_PER_RECORD_ERROR} bytes of the batch, so that a refusal needs about as much memory as its batch.
      */
     private static final int MIN_RECORD_ERRORS = 16;
 
@@ -358,7 +358,8 @@ public final class RecordBatchValidator {
     /** Re-encodes the records with offset deltas from 0, using the topic's compression. */
     private Result rewrite(CodecAndLevel target, int attributes) {
         boolean plain = target.codec() == CompressionCodec.NONE;
-        // Compressors reserve room for their worst case, so the exact limit is applied to the result.
+        // Compressors reserve room for their worst case, so the buffer may exceed the batch size limit. The exact limit
+        // is checked after compression.
         int limit = rules.maxBytes() + Compression.MAX_RESERVE_BYTES;
         BoundedOutput out =
                 new BoundedOutput(plain ? RecordBatch.HEADER_BYTES + uncompressedBytes : batch.sizeInBytes(), limit);

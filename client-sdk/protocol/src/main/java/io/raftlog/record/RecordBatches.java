@@ -55,7 +55,10 @@ public final class RecordBatches implements Iterable<RecordBatch> {
         };
     }
 
-    /** The size from the header; larger than what remains if the batch is incomplete. */
+    /**
+     * Returns the batch's size according to its header. The result exceeds the remaining bytes if the batch is
+     * incomplete.
+     */
     private int sizeOfBatchAt(int position) {
         int left = bytes.limit() - position;
         if (left < RecordBatch.PREFIX_BYTES) {

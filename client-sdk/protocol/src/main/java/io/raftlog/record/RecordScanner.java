@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the offsets, timestamps and keys of a batch's records, and skips their values and headers. It holds only one
- * block of the codec in memory, so a node can read a batch that expands a thousandfold. Invalid bytes throw
+ * decompressed block in memory, so a node can read a batch that expands a thousandfold. Invalid bytes throw
  * {@link CorruptBatchException}.
  *
  * <p>Confined to one thread.

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the records of a batch once, and holds only one block of the codec in memory, however large the records are.
- * {@link RecordCursor} is for readers that need keys and values. Invalid bytes throw {@link CorruptBatchException}.
+ * Reads the records of a batch once, and holds only one decompressed block in memory, however large the records are.
+ * Use {@link RecordCursor} instead if keys and values are needed. Invalid bytes throw {@link CorruptBatchException}.
  *
  * <p>Call {@link #begin} for each record, then {@link #skipRest} or {@link #copyRest}. Confined to one thread.
  */
@@ -20,7 +20,7 @@ final class RecordStream implements AutoCloseable {
     private ByteBuffer bytes;
     private FieldReader reader;
     private boolean more;
-    /** The number of bytes that were already discarded from the window. */
+    /** The number of bytes that were already read and discarded from the buffer of decompressed data. */
     private int discarded;
 
     private int recordBytes;
@@ -44,7 +44,7 @@ final class RecordStream implements AutoCloseable {
         reader = new FieldReader(bytes, 0, bytes.limit());
     }
 
-    /** Reads the next record up to its offset delta. */
+    /** Reads the leading fields of the next record, up to and including its offset delta. */
     void begin() {
         recordBytes = varint();
         if (recordBytes < 0) {
@@ -164,7 +164,9 @@ final class RecordStream implements AutoCloseable {
         return length >= 0;
     }
 
-    /** Returns how many of the {@code wanted} bytes are available in the window, which is at least one. */
+    /**
+     * Returns how many of the {@code wanted} bytes are already decompressed and can be read. The result is at least 1.
+     */
     private int available(int wanted) {
         if (atEnd()) {
             throw new CorruptBatchException("the records end within a field, at byte " + position());
@@ -177,7 +179,7 @@ final class RecordStream implements AutoCloseable {
         return reader.varint();
     }
 
-    /** Decompresses until the window has {@code wanted} unread bytes, or the input ends. */
+    /** Decompresses until the buffer has {@code wanted} unread bytes, or the input ends. */
     private void fill(int wanted) {
         while (reader.remaining() < wanted && more && decoder != null) {
             discarded += reader.position();

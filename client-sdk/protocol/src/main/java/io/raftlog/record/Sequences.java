@@ -5,8 +5,9 @@ import java.time.Duration;
 /** Arithmetic of producer sequences, which count records from 0 to {@link Integer#MAX_VALUE} and then wrap to 0. */
 public final class Sequences {
     /**
-     * How many of a producer's latest batches a partition remembers for deduplication, and so how many may be in
-     * flight. Kafka remembers five. The limit is higher here so that more batches can share a Raft entry.
+     * How many of a producer's latest batches a partition remembers for deduplication. This is also the limit on the
+     * producer's batches in flight. Kafka remembers five. The limit is higher here so that more batches can share a
+     * Raft entry.
      */
     public static final int REMEMBERED_BATCHES = 16;
 
@@ -16,7 +17,7 @@ public final class Sequences {
      */
     public static final Duration MIN_PRODUCER_EXPIRATION = Duration.ofMinutes(10);
 
-    /** The sequence that is {@code records} (not negative) after {@code sequence}. */
+    /** Adds {@code records}, which must not be negative, to {@code sequence}. The result wraps around to 0. */
     public static int plus(int sequence, int records) {
         return (sequence + records) & Integer.MAX_VALUE;
     }

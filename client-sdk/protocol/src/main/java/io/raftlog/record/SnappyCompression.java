@@ -54,7 +54,7 @@ final class SnappyCompression extends Compression {
         }
         ByteBuffer blocks = ByteBuffer.wrap(source, begin + FRAME_HEADER_BYTES, end - begin - FRAME_HEADER_BYTES);
         if (blocks.getInt(magicEnd) < VERSION) {
-            // The Java snappy library, and so Kafka's consumer, could not read a frame of this version.
+            // Reject this frame version, because Kafka's consumer uses snappy-java, which cannot read it.
             throw new CorruptBatchException("snappy frame version " + blocks.getInt(magicEnd) + " is not defined");
         }
         return target -> {

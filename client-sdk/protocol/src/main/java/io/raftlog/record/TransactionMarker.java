@@ -9,7 +9,7 @@ import java.util.Optional;
  * key is a version and a type, 2 bytes each. Its value is a version of 2 bytes and a coordinator epoch of 4.
  *
  * <p>Kafka's clients ignore the headers of this record. raftlog adds one header, {@value #HEADER}, which says where the
- * transaction began. So the index of aborted transactions can be rebuilt from the log alone.
+ * transaction began. With this header, the index of aborted transactions can be rebuilt from the log alone.
  *
  * <p>Immutable.
  *
@@ -64,7 +64,7 @@ public record TransactionMarker(boolean committed, long firstOffset, long lastSt
     }
 
     /**
-     * The marker in a batch; empty if it is no control batch, or compaction has removed its record.
+     * The marker in a batch; empty if the batch is not a control batch, or if compaction has removed its record.
      *
      * @throws CorruptBatchException if it is a control batch of another kind
      */

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class CodecLibrariesTest {
     /**
-     * The main class of the child process. It tries each codec twice, because a class that failed to load throws
-     * another error on later attempts.
+     * The main class of the child process. It tries each codec twice, because a class that failed to load throws a
+     * different error on later attempts.
      */
     static final class Probe {
         public static void main(String[] arguments) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that what a node does with a batch costs memory in proportion to the batch as sent. */
+/** Tests that the memory that a node needs for a batch is proportional to the batch's compressed size. */
 class CompressionBombTest {
     private static final int FIELD_BYTES = 12 << 20;
 

@@ -50,8 +50,8 @@ class RecordBatchTest {
 
     @Test
     void aBatchThatFitsInNoCodecIsNeitherWrittenNorKeptWithItsObsoleteRecords() {
-        // Provoking this case for real would need a better compressor than raftlog has, so start with a batch that is
-        // already too large.
+        // In practice a batch outgrows the limit only if its producer compressed better than raftlog can. Simulate that
+        // with a batch that is too large from the start.
         RecordBatch batch = RecordBatch.of(smallRecordAnd(new byte[RecordBatch.MAX_BYTES]));
 
         assertThatThrownBy(() -> withoutFirstRecord(batch))

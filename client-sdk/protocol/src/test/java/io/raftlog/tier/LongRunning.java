@@ -7,7 +7,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a test that runs only with {@code mvn -P long verify}, which CI does not run. For tests that take minutes, use
+ * Marks a test that runs only with {@code mvn -P long verify}, and not in CI. Use it for tests that take minutes, use
  * random seeds, or need large programs. Takes precedence over {@link Slow}.
  *
  * <p>Applies to classes and methods, in both JUnit and jqwik.

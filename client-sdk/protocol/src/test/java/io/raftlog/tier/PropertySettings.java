@@ -11,7 +11,8 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
  * Applies the tier's settings to every property. jqwik finds this class by its service file.
  *
  * <ul>
- *   <li>{@code raftlog.tries.percent}: the share of its tries that a property gets, but at least {@value #MIN_TRIES}.
+ *   <li>{@code raftlog.tries.percent}: the percentage of each property's tries to run. At least {@value #MIN_TRIES}
+ *       tries run.
  *   <li>{@code raftlog.seed}: the seed of each property that declares none. If it is empty, seeds are random.
  * </ul>
  *
@@ -27,7 +28,7 @@ public final class PropertySettings implements AroundPropertyHook {
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         PropertyAttributes attributes = context.attributes();
         int tries = attributes.tries().orElse(JQWIK_DEFAULT);
-        // An example has one try. Its fields are not reset between tries, so it must not be repeated.
+        // Leave a jqwik example at its single try. It must not be repeated, because fields are not reset between tries.
         if (tries > 1) {
             attributes.setTries(Math.max(Math.min(tries, MIN_TRIES), tries * PERCENT / 100));
         }

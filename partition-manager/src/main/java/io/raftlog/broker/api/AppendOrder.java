@@ -19,7 +19,8 @@ import java.util.function.Supplier;
  * therefore fenced for this connection: later batches fail too, even if the cause is gone.
  *
  * <p>Without sequence numbers, a retry is indistinguishable from a new batch. However, producers back off before they
- * retry, so the fence is lifted once the errors have been sent and no batch for the partition has arrived for 50 ms.
+ * retry. The fence is therefore lifted once the errors have been sent and no batch for the partition has arrived for 50
+ * ms.
  *
  * <p>Thread-safe. Time advances only by {@link #tick}, so that a pause of this process is not mistaken for a backoff.
  */
@@ -50,12 +51,12 @@ public final class AppendOrder {
     }
 
     private final Map<PartitionId, Fence> fences = new HashMap<>();
-    /** The number of in-flight batches of each partition that has any. */
+    /** The number of in-flight batches per partition. Partitions with none have no entry. */
     private final Map<PartitionId, Integer> inFlight = new HashMap<>();
 
     /**
-     * Counts batches as in flight, which keeps the partition's fence in place until they complete. Batches that wait
-     * for validation may reach {@link #append} long after they were read.
+     * Counts batches as in flight, which keeps the partition's fence in place until they complete. This is needed
+     * because batches that wait for validation may reach {@link #append} long after they were read.
      */
     <T> List<CompletableFuture<T>> track(PartitionId partition, List<CompletableFuture<T>> results) {
         for (CompletableFuture<T> batch : results) {
@@ -123,7 +124,8 @@ public final class AppendOrder {
     /**
      * Advances time and lifts expired fences. Must be called every {@link #TICK} while there are fences.
      *
-     * @param quiet whether the connection is being read and no request is arriving
+     * @param quiet whether the client is really idle: reading from the connection is not paused, and no request is
+     *     arriving
      */
     public synchronized void tick(boolean quiet) {
         fences.forEach((partition, fence) -> {

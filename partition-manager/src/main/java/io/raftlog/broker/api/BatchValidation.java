@@ -19,8 +19,8 @@ import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 
 /**
- * Runs the {@link RecordBatchValidator} without blocking the caller, and forwards the batches that one sender has for a
- * partition in order. Only small, uncompressed batches are validated on the calling thread.
+ * Runs the {@link RecordBatchValidator} without blocking the caller, and forwards the batches. The order of a sender's
+ * batches for a partition is preserved. Only small, uncompressed batches are validated on the calling thread.
  *
  * <p>A codec thread decompresses a batch only up to a multiple of its compressed size. A batch that expands further is
  * validated again on the bulk threads, so compression bombs do not delay ordinary batches. Compressing costs far more
@@ -35,7 +35,7 @@ public final class BatchValidation {
      */
     interface Next<T> extends BiFunction<List<ByteBuffer>, List<Result>, List<CompletableFuture<T>>> {}
 
-    /** The batches whose order must be preserved. */
+    /** Identifies one sender and one partition. Batches with the same {@code Sender} keep their order. */
     record Sender(PartitionId partition, Object identity) {}
 
     private interface Check {
@@ -59,8 +59,8 @@ public final class BatchValidation {
 
     /**
      * @param codecs decompresses and compresses ordinary batches
-     * @param bulk does the same for batches that expand much or are slow to compress; each of its threads holds
-     *     one batch at a time
+     * @param bulk decompresses and compresses batches that expand greatly or are slow to compress; each of its threads
+     *     holds one batch at a time
      * @param maxGrowthBytes the limit on the bytes that recompression adds to in-flight batches; above it, further
      *     batches wait. The limit is needed because connections count only the received size, and a batch can expand a
      *     thousandfold
@@ -176,7 +176,9 @@ public final class BatchValidation {
         return CompletableFuture.completedFuture(response);
     }
 
-    /** Empty if the batch costs too much for a codec thread. */
+    /**
+     * Validates and recompresses a batch. Returns empty if the batch is so expensive that a bulk thread must handle it.
+     */
     private static Optional<Result> rewriteIfOrdinary(ByteBuffer batch, BatchRules rules) {
         Optional<CodecAndLevel> target = RecordBatchValidator.recompression(batch, rules);
         int maxBytes = ordinaryBytes(batch);

@@ -23,7 +23,10 @@ final class CatchUpEstimator {
     private record Sample(long atMs, long processed, long lag) {}
 
     private final LongSupplier nanoTime;
-    /** Keyed by a hash of the group id, because an id may have 32 KiB and its samples outlive the group. */
+    /**
+     * The lag samples of each group. The key is a hash of the group id, because an id can be 32 KiB long and the entry
+     * outlives the group.
+     */
     private final Map<UUID, Deque<Sample>> samples = new LinkedHashMap<>();
 
     CatchUpEstimator(LongSupplier nanoTime) {

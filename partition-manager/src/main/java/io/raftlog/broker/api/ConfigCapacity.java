@@ -23,12 +23,14 @@ public final class ConfigCapacity {
     private static final long ORDINARY_CHARACTERS = 512;
 
     /**
-     * The longest value that is exempt from the limit. Concurrent changes of different keys do not see each other, so
-     * without this bound each of them could add a long value.
+     * The longest value that is exempt from the cluster's size limit. Without this bound, many concurrent changes to
+     * one topic could each add a long value, because each change is checked without the others.
      */
     private static final int ORDINARY_VALUE_CHARACTERS = 32;
 
-    /** The characters that the changes in flight add. The image does not have them yet. */
+    /**
+     * The number of characters that in-flight changes will add. The metadata image does not include these changes yet.
+     */
     private final AtomicLong inFlight = new AtomicLong();
 
     /**
@@ -62,7 +64,7 @@ public final class ConfigCapacity {
                 .whenComplete((result, failure) -> inFlight.addAndGet(-added));
     }
 
-    /** An upper bound of the heap that the text of all settings takes. */
+    /** Returns an upper bound for the heap bytes used by the text of all settings. */
     public static long usedBytes(MetadataImage image) {
         return Character.BYTES * size(image);
     }

@@ -102,7 +102,7 @@ public record ConfigChange(List<Operation> operations, boolean replacesAll) {
         // As in Kafka, elements are not trimmed before they are compared, and trailing commas are dropped.
         List<String> named = List.of(Objects.requireNonNull(operation.value()).split(",", 0));
         if (operation.type() == OpType.SUBTRACT) {
-            // Each occurrence removes one element.
+            // An element that the request names n times is removed from the list at most n times.
             Map<String, Integer> remaining = new HashMap<>();
             named.forEach(element -> remaining.merge(element, 1, Integer::sum));
             elements.removeIf(element -> remaining.merge(element, -1, Integer::sum) >= 0);

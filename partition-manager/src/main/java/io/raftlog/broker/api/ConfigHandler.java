@@ -59,8 +59,8 @@ public final class ConfigHandler {
     }
 
     /**
-     * Changes the settings of a topic. Fails unless the node is ready. The {@link Api} does not check readiness for the
-     * whole request, so that log levels can be changed on a node that cannot start.
+     * Changes the settings of a topic. Fails unless the node is ready. Readiness is checked here instead of in
+     * {@link Api}, because the same request can also change log levels, which must work on a node that cannot start.
      */
     public CompletableFuture<?> alterTopic(
             Caller caller, String name, ConfigChange change, boolean validateOnly, RequestMetadata request) {
@@ -75,7 +75,7 @@ public final class ConfigHandler {
         ConfigChange.Delta delta =
                 change.delta(topic.isPresent() ? topic.get().configs() : Map.of(), TOPIC_DEFINITIONS);
         if (topic.isEmpty()) {
-            // As in Kafka, an invalid name or value is reported before the topic is found to be missing.
+            // As in Kafka, the error for an invalid name or value takes precedence over the error for a missing topic.
             RequestException.throwIfPresent(Names.check("topic name", name));
             RequestException.throwIfPresent(TopicConfigs.check(delta.set(), 1));
         }

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * query.
  *
  * <p>An end offset decreases only in a recovery from a lost majority, which changes the metadata. So the cache is valid
- * for one version of the metadata. That also drops the partitions of deleted topics.
+ * for one version of the metadata. Clearing the cache for each new version also drops the entries of deleted topics.
  *
  * <p>Thread-safe.
  */

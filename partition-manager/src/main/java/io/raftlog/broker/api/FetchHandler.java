@@ -39,8 +39,8 @@ public final class FetchHandler {
     static final int MAX_TARGETS = 5_000;
 
     /**
-     * The upper limit for {@code minBytes}. It is below the partition limit, which may never be reached exactly because
-     * only whole batches are returned.
+     * The upper limit for {@code minBytes}. It is below the byte limit per partition. A fetch returns only whole
+     * batches, so it might never reach that byte limit exactly.
      */
     static final int MAX_MIN_BYTES = FetchRound.MAX_PARTITION_BYTES / 2;
 
@@ -59,7 +59,7 @@ public final class FetchHandler {
     private final NodeMeter meter;
 
     /**
-     * @param memory limits the records that were read and are still being sent
+     * @param memory limits the memory for records that were read and are still being sent
      * @param maxBytes the maximum size of one response, even if the request allows more
      * @param executor runs the further rounds of a fetch that has waited
      * @param random chooses the partition that is served first
@@ -97,8 +97,9 @@ public final class FetchHandler {
     }
 
     /**
-     * Returns whether this node's response size limit is lower than the limits in the request. The client then does not
-     * expect partitions to be left out and may not rotate them, which would starve the last ones.
+     * Returns whether this node's response size limit is lower than the limits in the request. In that case the client
+     * does not expect partitions to be left out. It might always list them in the same order, which would starve the
+     * last ones.
      */
     private boolean isLimitedByNode(FetchRequest request) {
         long requested = request.targets().stream()

@@ -19,7 +19,9 @@ public record FetchRequest(Duration maxWait, int minBytes, int maxBytes, List<Ta
         this(maxWait, minBytes, maxBytes, targets, Isolation.READ_UNCOMMITTED);
     }
 
-    /** @param leaderEpoch the epoch of the leader whose reply advanced the client to this offset; 0 if unknown */
+    /**
+     * @param leaderEpoch the epoch of the leader that served the client's records before {@code offset}; 0 if unknown
+     */
     public record Target(PartitionId partition, long offset, int maxBytes, int leaderEpoch) {
         public Target(PartitionId partition, long offset, int maxBytes) {
             this(partition, offset, maxBytes, 0);

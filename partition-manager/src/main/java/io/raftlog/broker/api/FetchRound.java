@@ -29,8 +29,8 @@ final class FetchRound {
 
     /**
      * The maximum bytes for one partition, unless its first batch is larger. The batches may be read into a single
-     * array, and G1 treats arrays above half a region (regions are 4 MiB on a node) as humongous allocations, which can
-     * trigger a marking cycle.
+     * array, which must stay below half of a node's 4 MiB G1 region. A larger array is a humongous allocation, and can
+     * trigger a GC marking cycle.
      */
     static final int MAX_PARTITION_BYTES = (2 << 20) - 64;
 
@@ -157,8 +157,9 @@ final class FetchRound {
      */
     private static Optional<FetchResult.Refused> truncation(LocalPartition partition, FetchRequest.Target target) {
         int epoch = partition.leadingEpoch();
-        // Check only if a recovery may lie between the two epochs. After a normal election the check could fail
-        // wrongly, because a deposed leader may briefly serve newer records under its old epoch.
+        // Check only if a recovery from a lost majority may have happened between the client's epoch and the current
+        // one. After a normal election the check could fail wrongly, because a deposed leader may briefly serve newer
+        // records under its old epoch.
         if (target.leaderEpoch() <= 0 || !RecoveryPlan.isBetween(target.leaderEpoch(), epoch)) {
             return Optional.empty();
         }
@@ -176,8 +177,9 @@ final class FetchRound {
     }
 
     /**
-     * Handles a fetch beyond the high watermark. OFFSET_OUT_OF_RANGE can make a consumer reset its position, so it is
-     * returned only after a quorum has confirmed the leadership: a deposed leader may not know about newer records.
+     * Handles a fetch beyond the high watermark. OFFSET_OUT_OF_RANGE can make a consumer reset its position, and a
+     * deposed leader may not know about newer records. The error is therefore returned only after a quorum has
+     * confirmed the leadership.
      */
     private CompletableFuture<Fetched<StoredBatches>> confirmedBeyond(
             LocalPartition partition, FetchRequest.Target target, FetchResult.Refused error) {

@@ -46,8 +46,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Handles the SDK's requests about consumer groups. Requests for the coordinator fail with {@code NOT_COORDINATOR} on
- * other nodes, and the error names the coordinator.
+ * Handles the SDK's requests about consumer groups. If a request needs the group coordinator and this node is not the
+ * coordinator, it fails with {@code NOT_COORDINATOR}. The error names the right node.
  *
  * <p>Thread-safe.
  */
@@ -60,7 +60,10 @@ public final class GroupHandler {
 
     private static final int MAX_WAIT_MS = 30_000;
 
-    /** The minimum row limit of a lag request. The cluster's limit on committed offsets applies if it is higher. */
+    /**
+     * How many partitions and members one lag request may cover. If the cluster's limit on committed offsets is higher,
+     * that limit applies instead.
+     */
     private static final int MIN_LAG_ROWS = 25_000;
 
     private final int nodeId;
@@ -71,7 +74,7 @@ public final class GroupHandler {
     private final GroupLagHandler lags;
     private final ResetOffsetsHandler resets;
 
-    /** @param nanoTime a monotonic clock, for the rate at which groups consume */
+    /** @param nanoTime a monotonic clock, used to measure how fast groups consume */
     public GroupHandler(
             int nodeId,
             GroupCoordinator coordinator,
@@ -198,7 +201,7 @@ public final class GroupHandler {
                         GetGroupLagResponse.newBuilder().addAllGroups(all).build());
     }
 
-    /** Like {@link #lag}, but keeps only what {@code mapper} makes of each group's lag. */
+    /** Like {@link #lag}, but applies {@code mapper} to each group's lag and keeps only the results. */
     public <T> CompletableFuture<List<T>> mapLags(
             GetGroupLagRequest request, Function<GroupLag, CompletableFuture<T>> mapper) {
         CompletableFuture<List<String>> groupIds = request.getGroupIdsCount() > 0

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the lag of a group, in records and in time, over all partitions of the topics that it reads. For a partition
- * without a committed offset, lag is measured from the log start, because a group that starts elsewhere commits that
- * position before reading. If the lag of any partition is unknown, the total is unknown.
+ * without a committed offset, lag is measured from the log start. A group that starts anywhere else would have
+ * committed its start position before reading. If the lag of any partition is unknown, the total is unknown.
  *
  * <p>Thread-safe.
  */
@@ -56,7 +56,7 @@ record GroupLagHandler(
             this.maxRows = maxRows;
         }
 
-        /** Counts rows. Returns the refusal if the request has exceeded its limit. */
+        /** Counts visited partitions or members. Returns the refusal if the request has exceeded its limit. */
         Optional<Refusal> add(long count) {
             return rows.addAndGet(count) <= maxRows
                     ? Optional.empty()
@@ -146,7 +146,8 @@ record GroupLagHandler(
         return leaders.recordAt(partition, next)
                 .thenCombine(leaders.recordAt(partition, end - 1), (first, last) -> {
                     if (first.offset() >= end) {
-                        // Only a transaction marker follows, and no consumer ever processes one.
+                        // Only a transaction marker remains before the end offset. Consumers never process markers, so
+                        // the lag is 0.
                         return lag.setRecords(0).setBehindMs(0);
                     }
                     boolean known = first.timestamp() >= 0 && last.timestamp() >= 0;

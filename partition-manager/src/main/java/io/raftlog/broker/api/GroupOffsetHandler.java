@@ -97,7 +97,7 @@ record GroupOffsetHandler(
                                     RequestException.unwrap(failure)));
                 })
                 .thenAccept(refused::putAll)
-                // Now commit the transaction, which makes its offsets take effect.
+                // If the offsets belong to a transaction, commit the transaction so that they take effect.
                 .thenCompose(stored -> transaction
                         .map(producer -> transactions.end(producer, true))
                         .orElse(CompletableFuture.completedFuture(null)))
@@ -170,8 +170,8 @@ record GroupOffsetHandler(
     }
 
     /**
-     * Fails with the error. If the error means that the member is fenced, its message also names the new owners of the
-     * partitions.
+     * Returns a future that fails with the given error. If the error means that the member is fenced, its message also
+     * names the new owners of the partitions.
      */
     private <T> CompletableFuture<T> nameNewOwners(
             String groupId, Optional<MemberEpoch> fenced, Set<PartitionId> partitions, RequestException error) {
@@ -224,8 +224,8 @@ record GroupOffsetHandler(
 
     /**
      * Returns the offsets at which a member starts to read, after waiting for the group's unfinished transactions. The
-     * member may restore its state from earlier output, so that output must be visible first. Transactions that begin
-     * later are ignored, because a busy group always has one open.
+     * member may restore its state from the output of those transactions, which must therefore be visible first.
+     * Transactions that begin later are ignored, because a busy group always has one open.
      */
     private CompletableFuture<GroupOffsets> startOffsets(
             String groupId, Optional<MemberEpoch> member, List<PartitionId> partitions) {

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Tracks the batches that wait for a quorum, and pushes back on SDK producers, per node and per partition. Rejecting
- * their batches with BUSY is safe, because they back off and their sequence numbers preserve the order.
+ * their batches with BUSY is safe, because the producers back off and the sequence numbers preserve the order.
  *
  * <p>The memory itself is part of {@link io.raftlog.budget.NodeBudgets#requests}. Thread-safe.
  */
@@ -41,7 +41,10 @@ public final class InFlightLimit {
         return usedBytes() > maxNodeBytes / 2;
     }
 
-    /** Reserves {@code bytes}, or returns a BUSY refusal. If nothing is reserved, any amount is granted. */
+    /**
+     * Reserves {@code bytes}, or returns a BUSY refusal. If no bytes are currently reserved, even an amount above the
+     * limit is granted.
+     */
     synchronized Optional<Refusal> tryAcquire(PartitionId partition, long bytes) {
         long pending = partitions.getOrDefault(partition, 0L);
         if (pending > 0 && pending + bytes > MAX_PARTITION_BYTES) {

@@ -59,8 +59,9 @@ public final class LeaderHandler {
     private final Executor executor;
 
     /**
-     * For each topic, the wait for leaders that all its requests share. A wait that has timed out is kept until the
-     * topic has leaders, so that later requests return immediately instead of delaying their connections.
+     * For each topic, the future on which all requests wait for the topic's leaders. After a timeout, the completed
+     * future is kept until the topic has leaders. Later requests then return immediately instead of delaying their
+     * connections.
      */
     private final Map<UUID, CompletableFuture<Void>> waits = new ConcurrentHashMap<>();
 
@@ -85,7 +86,10 @@ public final class LeaderHandler {
         return leaders.find(id);
     }
 
-    /** The replicas on nodes that are not suspected. Raft has no ISR, so these are reported in its place. */
+    /**
+     * The replicas on nodes that the failure detector does not suspect. Raft has no ISR, so these are reported in its
+     * place.
+     */
     public List<Integer> inSyncReplicas(RegisteredTopic topic, int partition) {
         return topic.partitions().get(partition).replicas().stream()
                 .filter(node -> !liveness.suspects(node))
@@ -177,7 +181,10 @@ public final class LeaderHandler {
                                 .count());
     }
 
-    /** Returns whether the preferred leader leads, or another node leads because the preferred one is not eligible. */
+    /**
+     * Returns whether the partition has its final leader. That is the preferred leader, or any other node if the
+     * preferred leader is not eligible.
+     */
     private boolean isSettled(NewPartition partition) {
         return partition.leader() == partition.preferred()
                 || (partition.leader() != 0 && !liveness.mayLead(partition.preferred()));

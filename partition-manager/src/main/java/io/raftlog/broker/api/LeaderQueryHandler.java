@@ -46,8 +46,8 @@ public final class LeaderQueryHandler implements LeaderQueries {
     private static final int MAX_ROUNDS = 10;
 
     /**
-     * The number of queues for other nodes' queries. Each queue submits one task at a time to the executor, so with a
-     * single queue the many queries of a large offset commit would time out.
+     * The number of queues for other nodes' queries. Each queue submits one task at a time to the executor. With a
+     * single queue, the many queries of a large offset commit would time out.
      */
     private static final int QUEUES = 16;
 
@@ -78,8 +78,8 @@ public final class LeaderQueryHandler implements LeaderQueries {
     }
 
     /**
-     * Serves the queries of other nodes while the gate is open. Even a flood of queries puts at most {@link #QUEUES}
-     * tasks into the executor's queue.
+     * Serves the queries of other nodes while this node accepts requests. Even a flood of queries puts at most
+     * {@link #QUEUES} tasks into the executor's queue.
      */
     public PeerPort.Registration serve(ServingGate gate) {
         var turns = new KeyedExecutor(executor);
@@ -131,7 +131,7 @@ public final class LeaderQueryHandler implements LeaderQueries {
             return queryLocally(query);
         }
         return port.call(node, METHOD, query, CALL_TIMEOUT)
-                // Leave the thread that reads the connection, because the next attempt may read files.
+                // Continue on the executor instead of the network thread, because the next attempt may read files.
                 .handleAsync(
                         (response, failure) -> {
                             if (failure != null) {
@@ -178,8 +178,8 @@ public final class LeaderQueryHandler implements LeaderQueries {
             }
             next = Math.max(next, batch.nextOffset());
             if (batch.count() == 0 && next > offset && batch.maxTimestamp() >= 0) {
-                // An empty batch that replaces a transaction marker or an aborted batch keeps its timestamp. The empty
-                // batches that compaction leaves have no timestamp.
+                // This empty batch replaces a transaction marker or an aborted batch, and has the original's timestamp.
+                // Empty batches left by compaction have no timestamp and are skipped.
                 return new TimedOffset(next, batch.maxTimestamp());
             }
         }

@@ -28,11 +28,14 @@ import java.util.function.Supplier;
 public final class ListOffsetsHandler {
     private static final TimedOffset NO_SUCH_RECORD = new TimedOffset(-1, -1);
 
-    /** A search that was queued for longer fails without running, so abandoned searches do not pile up. */
+    /**
+     * The longest time that an offset search may wait in the queue. After that it fails without running, so that
+     * abandoned searches do not pile up.
+     */
     static final Duration MAX_QUEUE_TIME = Duration.ofSeconds(10);
 
     /**
-     * Where a client's log departs from the leader's, and the bounds of the leader's log.
+     * The point at which a client's log diverges from the leader's log, together with the leader's current offsets.
      *
      * @param end the latest epoch that both logs may share, and its end in the leader's log
      */
@@ -120,8 +123,8 @@ public final class ListOffsetsHandler {
     }
 
     /**
-     * Returns the leader epoch of an offset that {@link #handle} has found: the current epoch for an end of the log,
-     * and otherwise the epoch of the record. Empty if this node no longer leads.
+     * Returns the leader epoch of an offset that {@link #handle} has found. For an end offset this is the current
+     * epoch; otherwise it is the epoch of the record. Empty if this node no longer leads.
      */
     public Optional<Integer> epochOf(PartitionId id, OffsetPosition position, long offset) {
         boolean isEnd = position instanceof OffsetPosition.Latest || position instanceof OffsetPosition.LastStable;
@@ -174,7 +177,7 @@ public final class ListOffsetsHandler {
      * Performs a linearizable read: waits until a quorum has confirmed the leadership and every acknowledged entry is
      * applied. Consumers seek to the result, so a stale value would make them skip or repeat records.
      *
-     * @param read gets the high watermark
+     * @param read computes the result from the high watermark
      */
     private <T> CompletableFuture<T> confirmed(LocalPartition partition, LongFunction<T> read) {
         return partition

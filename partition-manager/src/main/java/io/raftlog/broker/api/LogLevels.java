@@ -17,12 +17,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * The levels of this process' loggers, with Kafka's names for them (KIP-412). A change lasts until the process ends.
+ * Reads and changes the log levels of this process, using Kafka's level names (KIP-412). A change lasts until the
+ * process ends.
  *
  * <p>Thread-safe.
  */
 public final class LogLevels {
-    /** The logger of a node's notices. Its level is fixed, so that no caller can hide that a node is not well. */
+    /**
+     * The logger of a node's notices. Its level is fixed, so that no caller can suppress the warnings about a node's
+     * health.
+     */
     public static final String NOTICE_LOGGER = "io.raftlog.broker.NoticeLog";
 
     private static final String ROOT = "root";

@@ -162,7 +162,10 @@ public final class MembershipHandler {
         };
     }
 
-    /** The reassignments that a change has started, and the partitions whose replicas it has only reordered. */
+    /**
+     * Returns the reassignments that a change has started. The result also includes partitions whose replicas were only
+     * reordered.
+     */
     private static List<ReplicaMove> started(MetadataImage before, MetadataImage after) {
         List<ReplicaMove> earlier = moves(before);
         List<ReplicaMove> started = moves(after);

@@ -76,7 +76,7 @@ public final class MetadataHandler {
                 image -> ids.stream().allMatch(id -> image.topic(id).isPresent()));
     }
 
-    /** Returns a view of the metadata for the entries of one request. */
+    /** Returns a view of the metadata that all items of one request, such as its topics, can share. */
     public RequestMetadata forRequest() {
         return new RequestMetadata(metadata);
     }

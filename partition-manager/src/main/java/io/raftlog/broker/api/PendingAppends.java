@@ -31,8 +31,8 @@ public final class PendingAppends {
 
     /**
      * After a wait for a leader has timed out, batches for that partition fail immediately for this long. A producer
-     * that gives up in this period knows that its records were not written, which it could not know for a waiting
-     * batch.
+     * that gives up in this period then knows that its records were not written. If the batches waited instead, their
+     * outcome would be unknown.
      */
     private static final Duration FAIL_FAST_PERIOD = Duration.ofSeconds(30);
 
@@ -48,13 +48,16 @@ public final class PendingAppends {
     private final RequestTimer timer;
     private final Executor executor;
     private final Set<PartitionId> timedOutPartitions = ConcurrentHashMap.newKeySet();
-    /** For each partition with waiting batches, completes when the last of them has been passed to the partition. */
+    /**
+     * One future for each partition with waiting batches. It completes when the last waiting batch has been passed to
+     * the partition.
+     */
     private final Map<PartitionId, CompletableFuture<List<CompletableFuture<AppendResult>>>> tails =
             new ConcurrentHashMap<>();
 
     /**
-     * @param inFlight the budget for unacknowledged bytes; once half of it is used, batches no longer wait for a
-     *     leader, so that the rest remains available to partitions that have one
+     * @param inFlight the budget for unacknowledged bytes. Once half of it is used, batches do not wait for a leader,
+     *     so that the other half remains for partitions that have a leader
      * @param timeout how long a partition's first batches wait for a leader; batches queued behind them stop waiting at
      *     the same time
      * @param executor appends the batches that have waited
@@ -76,7 +79,7 @@ public final class PendingAppends {
 
     /**
      * Like {@link LocalPartition#append}, but waits for a leader if there is none. Later batches queue behind waiting
-     * ones: a batch that overtook an earlier one would be refused as out of sequence, which makes Kafka's client abort
+     * ones. A batch that overtook an earlier one would be refused as out of sequence, which makes Kafka's client abort
      * its transaction.
      *
      * <p>Batches without sequence numbers do not wait. If their producer lost the connection meanwhile and sent them
@@ -126,7 +129,7 @@ public final class PendingAppends {
         return !inFlight.isHalfUsed() && routing.isLeaderless(partition);
     }
 
-    /** Completes when the partition has a leader, or when its batches may wait no longer. */
+    /** Completes when the partition has a leader, or when the wait for a leader is given up. */
     private CompletableFuture<Void> awaitLeader(LocalPartition partition) {
         return leaders.await(partition, () -> isWritable(partition) || !mayWait(partition), timeout)
                 .thenAccept(inTime -> {

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
- * A fetch in progress. If a round finds too few bytes, it waits for a high watermark to advance and runs another round.
- * Records are read only once there are enough.
+ * A fetch in progress. If a {@link FetchRound} finds too few bytes, the fetch waits for a high watermark to advance and
+ * runs another round. Records are read only once there are enough.
  *
  * <p>Rounds run one at a time on the executor. A high watermark, the timer or a cancellation may end the wait from any
  * thread.

@@ -33,8 +33,8 @@ import java.util.stream.IntStream;
 /**
  * Appends record batches. Every batch is validated before it is proposed.
  *
- * <p>Thread-safe. Batches that one thread passes for a connection or an SDK producer are appended to their partition
- * in that order.
+ * <p>Thread-safe. If one thread submits the batches of a connection or an SDK producer, each partition receives them in
+ * the order of submission.
  */
 public final class ProduceHandler {
     private static final int MAX_COPIES = 1000;
@@ -48,8 +48,9 @@ public final class ProduceHandler {
     @FunctionalInterface
     public interface OpenTransactions {
         /**
-         * The number of the producer's transaction, see {@link io.raftlog.partition.TransactionPart}. Fails if the
-         * producer has another transactional id, or no open transaction that includes the partition.
+         * Returns the number that identifies the producer's open transaction; see
+         * {@link io.raftlog.partition.TransactionPart}. Fails if the producer has another transactional id, or no open
+         * transaction that includes the partition.
          */
         CompletableFuture<Long> number(
                 String transactionalId, long producerId, short producerEpoch, PartitionId partition, int batchBytes);
@@ -85,7 +86,10 @@ public final class ProduceHandler {
     private final ProducerIds producerIds;
     private final ClusterClock clock;
     private final NodeMeter meter;
-    /** Limits the segments that copies in flight may create. A replica's own limit counts only existing segments. */
+    /**
+     * Limits the segments that in-flight calls of {@link #copy} may create. A replica's own segment limit cannot do
+     * that, because it counts only existing segments.
+     */
     private final Semaphore pendingSegments = new Semaphore(MAX_COPIES);
 
     /**
@@ -167,8 +171,8 @@ public final class ProduceHandler {
     }
 
     /**
-     * Allows a producer that was refused as unknown to resume with its earliest refused batch, regardless of that
-     * batch's sequence number.
+     * Allows a producer that got UNKNOWN_PRODUCER to resume with its earliest refused batch, regardless of that batch's
+     * sequence number.
      */
     void allowResumption(PartitionId id, long producerId) {
         routing.find(id).ifPresent(partition -> partition.allowResumption(producerId));
@@ -326,7 +330,8 @@ public final class ProduceHandler {
         if (partition == null) {
             return failAll(id, batches, order, routing.noReplica(id).thenCompose(RequestException::toFuture));
         }
-        // Only the leader reports a full disk. A follower returns NOT_LEADER, because the leader's disk may have space.
+        // Only the leader reports a full disk. A follower with a full disk returns NOT_LEADER instead, because the
+        // leader's disk may have space.
         Optional<Refusal> noSpace = diskFull.get()
                 .filter(refusal -> partition
                         .status()

@@ -21,8 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The produce requests that a connection of a Kafka client starts together. All their batches for a partition are
- * appended at once, so that they can share one entry of the Raft log.
+ * A group of pipelined produce requests from one Kafka connection that are processed together. All their batches for a
+ * partition are appended at once, so that they can share one entry of the Raft log.
  *
  * <p>Confined to one thread. A round is used once: it ends with {@link #append} or {@link #refuse}.
  */
@@ -58,10 +58,10 @@ public final class ProduceRound {
         }
     }
 
-    /** Starts rounds. Thread-safe. */
+    /** Creates {@link ProduceRound} instances. Thread-safe. */
     public record Factory(ProduceHandler handler, TransactionGate gate, MetadataAccess metadata) {
         /**
-         * @param transactionalId the id that all requests of the round name; null if they name none
+         * @param transactionalId the transactional id of all requests in the round; null if they have none
          * @param order the ordering state of their connection
          */
         public ProduceRound start(@Nullable String transactionalId, AppendOrder order) {
@@ -111,7 +111,8 @@ public final class ProduceRound {
     /** Appends all batches. They succeed or fail independently. */
     public void append() {
         appends.forEach(this::appendTo);
-        // The gate acts only on batches that are waiting in it, so this must follow the appends.
+        // Resolve the transaction after the appends, because {@link TransactionGate} acts only on batches that are
+        // already waiting in it.
         if (transactionalId != null) {
             requests.forEach(request -> request.resolveTransaction(transactionalId));
         }
@@ -165,7 +166,8 @@ public final class ProduceRound {
         String message = failure.refusal().message();
         RecordBatch batch = RecordBatch.of(append.batch());
         if (batch.isTransactional() && append.transactionV2()) {
-            // Each transaction has its own epoch, and must start at sequence 0.
+            // With transaction protocol version 2, each transaction must start at sequence 0, so the producer may not
+            // resume at a later sequence.
             return new RequestException(ErrorCode.OUT_OF_ORDER_SEQUENCE, message, "");
         }
         handler.allowResumption(id, batch.producerId());

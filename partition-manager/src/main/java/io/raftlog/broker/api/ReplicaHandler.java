@@ -26,7 +26,10 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class ReplicaHandler {
     public record Disk(long totalBytes, long freeBytes) {}
 
-    /** Trims are limited, because each costs a Raft entry and a new Raft log file, and delays appends. */
+    /**
+     * The number of concurrent trims is limited, because each trim costs a Raft entry and a new Raft log file, and
+     * delays appends.
+     */
     static final int MAX_TRIMS_IN_FLIGHT = 4;
 
     private final Map<PartitionId, Integer> trims = new ConcurrentHashMap<>();

@@ -7,9 +7,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets all entries of one request, such as its topics, share one barrier in the metadata group. Barriers are
- * rate-limited, so one barrier for each of thousands of entries would take minutes. Futures fail like
- * {@link MetadataAccess#freshImage}.
+ * Lets all entries of one request, such as its topics, share one barrier (a no-op in the metadata group's log that
+ * makes a read up to date). Barriers are rate-limited, so one barrier for each of thousands of entries would take
+ * minutes. Futures fail like {@link MetadataAccess#freshImage}.
  *
  * <p>Thread-safe.
  */
@@ -29,7 +29,7 @@ public final class RequestMetadata {
         return barrier.thenApply(image -> metadata.image());
     }
 
-    /** Returns the local image if it has what the entry needs, and a fresh image otherwise. */
+    /** Returns the local image if it satisfies {@code sufficient}, and a fresh image otherwise. */
     public CompletableFuture<MetadataImage> image(Predicate<MetadataImage> sufficient) {
         MetadataImage local = metadata.image();
         return sufficient.test(local) ? CompletableFuture.completedFuture(local) : freshImage();

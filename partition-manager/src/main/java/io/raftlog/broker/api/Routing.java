@@ -48,7 +48,7 @@ public final class Routing {
         return find(id).map(action).orElseGet(() -> noReplica(id).thenCompose(RequestException::toFuture));
     }
 
-    /** Whether the replica is running and there is no other node to redirect clients to. */
+    /** Returns whether the local replica is running but knows no other leader to which clients could be redirected. */
     boolean isLeaderless(LocalPartition partition) {
         return partition.status().isPresent() && redirect(partition.id()).isEmpty();
     }
@@ -115,8 +115,8 @@ public final class Routing {
     }
 
     /**
-     * The leader to redirect clients to. Empty while the local replica knows no leader, because heartbeats may still
-     * name a leader that has just died.
+     * The leader to redirect clients to. Empty while the local replica knows no leader. Peer heartbeats are ignored in
+     * that case, because they may still name a leader that has just died.
      */
     private Optional<LeaderRedirect> redirect(PartitionId id) {
         if (find(id).flatMap(LocalPartition::status)

@@ -28,7 +28,7 @@ public final class ServingGate {
         this(List::of);
     }
 
-    /** @param notices the node's status notices, which explain in the refusal why the node is still starting */
+    /** @param notices the node's status notices; a refusal uses them to explain why the node is still starting */
     public ServingGate(Supplier<List<StatusNotice>> notices) {
         this.notices = notices;
     }

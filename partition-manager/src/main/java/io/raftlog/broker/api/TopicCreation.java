@@ -28,10 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates topics and partitions with Kafka's semantics, on top of {@link TopicHandler}: names must not collide, an even
+ * Creates topics and partitions with Kafka's semantics, on top of {@link TopicHandler}. Names must not collide, an even
  * replication factor is rounded to an odd one, and missing topics can be created automatically. Futures wait for the
- * {@linkplain LeaderHandler#awaitPreferredLeaders leaders} of the new partitions, and fail with {@code TIMED_OUT}
- * if a partition has none in time. The partitions exist nevertheless.
+ * {@linkplain LeaderHandler#awaitPreferredLeaders leaders} of the new partitions, and fail with {@code TIMED_OUT} if a
+ * partition has none in time. The partitions exist nevertheless.
  *
  * <p>Thread-safe.
  */
@@ -212,8 +212,8 @@ public final class TopicCreation {
     }
 
     /**
-     * Starts the automatic creation of the given topics, if it is enabled, they are missing and the caller may create
-     * them.
+     * If automatic creation is enabled, starts creating each of the given topics that is missing and that the caller
+     * may create.
      */
     public void createMissing(Caller caller, Collection<String> names) {
         if (!createsMissing) {

@@ -96,7 +96,9 @@ public final class TransactionHandler {
         return aborted.thenApply(done -> AbortTransactionResponse.getDefaultInstance());
     }
 
-    /** The open and ending transactions in this node's replica, oldest first. */
+    /**
+     * Lists the transactions that are open or still completing, oldest first, from this node's copy of the metadata.
+     */
     public CompletableFuture<ListTransactionsResponse> list() {
         return CompletableFuture.completedFuture(ListTransactionsResponse.newBuilder()
                 .addAllTransactions(coordinator.replica().unfinished().stream()
@@ -127,12 +129,12 @@ public final class TransactionHandler {
         return listed.build();
     }
 
-    /** The latest transaction of a transactional id, in this node's replica. */
+    /** The latest transaction of a transactional id, in this node's copy of the metadata. */
     public Optional<Transaction> find(String transactionalId) {
         return coordinator.replica().find(transactionalId);
     }
 
-    /** The latest transaction of every transactional id, in this node's replica. */
+    /** The latest transaction of every transactional id, in this node's copy of the metadata. */
     public List<Transaction> all() {
         return coordinator.replica().all();
     }

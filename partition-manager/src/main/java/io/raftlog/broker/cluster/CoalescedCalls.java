@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shares one execution of an expensive action among concurrent callers. A caller gets the result of an execution that
- * started after its call. One execution runs at a time, with a minimum interval between two.
+ * started after its call. One execution runs at a time, with a minimum interval between executions.
  *
  * <p>Thread-safe.
  */

@@ -10,7 +10,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * The nodes that this node's Raft port serves: the registered nodes, and the founding nodes that were not removed.
+ * The nodes whose calls this node's Raft port accepts: the registered nodes, and the founding nodes that were not
+ * removed.
  *
  * <p>Thread-safe.
  */

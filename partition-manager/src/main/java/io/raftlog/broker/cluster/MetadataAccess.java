@@ -37,7 +37,10 @@ public final class MetadataAccess {
     private static final Duration BARRIER_INTERVAL = Duration.ofMillis(200);
     private static final String HEALTH_HINT = "see which nodes run: raftlog cluster health";
 
-    /** A search for similar names takes up to a millisecond, and one request may have thousands of unknown names. */
+    /**
+     * Limits how often an error suggests similar topic names. Each search takes up to a millisecond, and one request
+     * may have thousands of unknown names.
+     */
     private static final int MAX_SUGGESTIONS_PER_SECOND = 32;
 
     private final Semaphore suggestions = new Semaphore(MAX_SUGGESTIONS_PER_SECOND);
@@ -96,7 +99,10 @@ public final class MetadataAccess {
                         executor);
     }
 
-    /** Like {@link #imageWhere}, for an image that contains all the given topics. */
+    /**
+     * Returns the local image if it contains all the given topics, and otherwise a fresh image; see
+     * {@link #imageWhere}.
+     */
     public CompletableFuture<MetadataImage> imageWith(Collection<String> topics) {
         return imageWhere(image -> image.topics().keySet().containsAll(topics));
     }
@@ -125,7 +131,10 @@ public final class MetadataAccess {
         return image.topic(name).orElseThrow(() -> new RequestException(unknownTopic(name, image)));
     }
 
-    /** The refusal for a topic that an image lacks. It suggests similar names, except in a flood of unknown ones. */
+    /**
+     * Returns the refusal for an unknown topic. It suggests similar names, unless the rate limit for suggestions is
+     * reached.
+     */
     public Refusal unknownTopic(String name, MetadataImage image) {
         if (!suggestions.tryAcquire()) {
             return TopicRules.unknownTopic(name, Set.of());

@@ -27,8 +27,8 @@ public final class PartitionLeaders {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     /**
-     * The poll interval of a long wait is its age divided by this number. Otherwise, polling for many new topics would
-     * take the CPU time that is needed to open their replicas.
+     * A long wait polls less and less often: the interval is the time waited so far, divided by this number. Otherwise,
+     * polling for many new topics would take the CPU time that is needed to open their replicas.
      */
     private static final int POLLS_PER_AGE = 50;
 

@@ -88,7 +88,7 @@ final class AddressSettings {
     /**
      * The advertised address of a client listener; empty to advertise the bound address.
      *
-     * @param set the address that the key {@code advertised} gives the listener
+     * @param set the advertised address that was configured for the listener, if any
      * @param listen the bind address, from {@code key}; port 0 is any free port
      */
     private Optional<NodeAddress> advertised(
@@ -143,7 +143,7 @@ final class AddressSettings {
     /**
      * Returns the advertised address, or throws if it is not reachable from other machines.
      *
-     * @param advertised the key that the error advises to set
+     * @param advertised the configuration key that the error tells the operator to set
      * @param key the key that the address came from
      */
     private NodeAddress requireReachable(NodeAddress address, String advertised, String key, String audience)

@@ -481,7 +481,7 @@ public final class ConfigKeys {
 
     private ConfigKeys() {}
 
-    /** The range of a setting for which 0 selects a derived default. */
+    /** Returns a validator that accepts the given range and also 0, which selects a derived default. */
     private static ConfigDef.Validator zeroOrBetween(long min, long max) {
         ConfigDef.Validator range = between(min, max);
         return ConfigDef.LambdaValidator.with(

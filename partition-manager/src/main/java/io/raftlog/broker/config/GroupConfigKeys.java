@@ -7,7 +7,7 @@ import static org.apache.kafka.common.config.ConfigDef.Type.INT;
 import org.apache.kafka.common.config.ConfigDef;
 
 /**
- * The node's settings for groups of Kafka clients. They have Kafka's names, and are passed to its coordinator
+ * The node's settings for groups of Kafka clients. They have Kafka's names, and are passed to Kafka's group coordinator
  * unchanged.
  */
 final class GroupConfigKeys {

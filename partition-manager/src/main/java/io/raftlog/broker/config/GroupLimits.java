@@ -9,21 +9,28 @@ package io.raftlog.broker.config;
  * @param groups the maximum number of groups in the cluster, including those that only have offsets
  * @param members the maximum number of members in one group
  * @param offsets the maximum number of committed offsets of all groups together
- * @param bytes the estimated heap of all groups and their members, above which no group or member is added
+ * @param bytes the limit on the estimated heap use of all groups and their members; above it, no group or member is
+ *     added
  */
 public record GroupLimits(int groups, int members, int offsets, long bytes) {
-    /** The heap of a group that only has offsets, in bytes. */
+    /** The estimated heap bytes used by a group that has offsets but no members. */
     public static final int GROUP_BYTES = 1 << 10;
 
-    /** The heap of an offset with ordinary names, in bytes. Only an offset's excess counts towards {@link #bytes}. */
+    /**
+     * The estimated heap bytes used by a committed offset with names of ordinary length. Only what an offset uses
+     * beyond this amount counts towards {@link #bytes}.
+     */
     public static final int OFFSET_BYTES = 584;
 
-    /** Creates limits on the numbers only. */
+    /** Limits the numbers of groups, members and offsets, but not their heap use. */
     public GroupLimits(int groups, int members, int offsets) {
         this(groups, members, offsets, Long.MAX_VALUE / 2);
     }
 
-    /** The limit that existing groups may grow to, so that they can still rebalance. */
+    /**
+     * Returns the heap limit for existing groups. It is higher than {@link #bytes}, so that they can still rebalance
+     * when new groups are refused.
+     */
     public long hardLimitBytes() {
         return bytes + bytes / 4;
     }

@@ -82,7 +82,7 @@ public record GroupSettings(
         set.put(GroupCoordinatorConfig.GROUP_MAX_SIZE_CONFIG, limits.members());
         set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SIZE_CONFIG, limits.members());
         set.put(GroupCoordinatorConfig.STREAMS_GROUP_MAX_SIZE_CONFIG, limits.members());
-        // Compute assignments immediately. By default, the library delays them by up to a second.
+        // Compute assignments immediately. By default, Kafka's coordinator delays them by up to a second.
         set.put(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
         // Offsets do not expire: a group that was stopped for a week must not start from the beginning.
         set.put(GroupCoordinatorConfig.OFFSETS_RETENTION_MINUTES_CONFIG, Integer.MAX_VALUE);

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /** Parses the addresses of named listeners, in the syntax of Kafka's {@code listeners}. */
 final class ListenerList {
-    /** Each listener has its own network threads and fetch sessions. */
+    /** The number of listeners is limited, because each one has its own network threads and fetch sessions. */
     static final int MAX_LISTENERS = 4;
 
     private static final Pattern NAMED = Pattern.compile("([a-zA-Z][a-zA-Z0-9_-]{0,31})://(.*)");

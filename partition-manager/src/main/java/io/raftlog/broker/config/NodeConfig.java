@@ -53,7 +53,7 @@ public record NodeConfig(
     /**
      * @param listen the bind address for clients; the port may be 0
      * @param advertised the address advertised to clients; empty: the bound address
-     * @param routes the addresses to connect to instead of those that other nodes advertise
+     * @param routes overrides for other nodes' advertised addresses; this node connects to the override instead
      */
     public record Addresses(
             NodeAddress listen,
@@ -78,7 +78,7 @@ public record NodeConfig(
      * @param advertised the address advertised to clients; empty: the bound address
      */
     public record Listener(String name, NodeAddress listen, Optional<NodeAddress> advertised) {
-        /** The name of the listener that the configuration does not name. */
+        /** The name given to a listener that is configured without a name. */
         public static final String DEFAULT = "default";
     }
 
@@ -241,8 +241,8 @@ public record NodeConfig(
         private GroupSettings groups() throws NodeStartException {
             Duration sessionTimeout = millis(ConfigKeys.GROUP_SESSION_TIMEOUT_MS);
             Set<String> kafkaKeys = GroupConfigKeys.DEFINITIONS.names();
-            // By default, groups without members may take half of the heap share. The default group.max.bytes is four
-            // fifths of the share, because existing groups may grow beyond that limit.
+            // By default, groups without members may take half of the heap reserved for groups. The default
+            // group.max.bytes is four fifths of that heap, because existing groups may exceed the limit by a quarter.
             long share = HeapShare.GROUPS.bytes();
             var groups = new GroupSettings(
                     sessionTimeout.dividedBy(10),

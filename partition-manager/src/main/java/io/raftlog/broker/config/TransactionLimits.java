@@ -13,8 +13,8 @@ public record TransactionLimits(Duration maxTimeout, Duration idExpiration, long
     static final int MAX_BYTES_FACTOR = 3;
 
     /**
-     * The maximum heap of transactions: twice {@code maxIdBytes} for the ids, plus {@code maxIdBytes} for the
-     * partitions of open transactions.
+     * Returns the maximum heap bytes that transaction state can use: twice {@code maxIdBytes} for the ids, plus
+     * {@code maxIdBytes} for the partitions of open transactions.
      */
     public long maxBytes() {
         return MAX_BYTES_FACTOR * maxIdBytes;

@@ -45,8 +45,8 @@ public interface GroupCoordinator {
     CompletableFuture<GroupHeartbeatResponse> heartbeat(GroupHeartbeatRequest request, InetAddress clientAddress);
 
     /**
-     * Completes with true as soon as the member's next heartbeat would change its assignment. Completes with false
-     * after the timeout, or when the same member calls this again.
+     * Waits for an assignment change. Completes with true as soon as the member's next heartbeat would return a new
+     * assignment. Completes with false after the timeout, or when the same member starts another wait.
      */
     CompletableFuture<Boolean> awaitAssignmentChange(String groupId, UUID memberId, Duration timeout);
 
@@ -63,9 +63,9 @@ public interface GroupCoordinator {
     CompletableFuture<GroupOffsets> offsets(String groupId, Optional<MemberEpoch> member);
 
     /**
-     * Like {@link #offsets}, but only for the given partitions. Fails while an open transaction has a pending offset
-     * for any of them: a member that resumed from the committed offset could reprocess records whose output that
-     * transaction then commits (KIP-447).
+     * Returns the committed offsets of the given partitions. Fails while an open transaction has a pending offset for
+     * any of them (KIP-447). Otherwise the member could resume from the older offset, and reprocess records that the
+     * transaction has already processed.
      */
     CompletableFuture<GroupOffsets> stableOffsets(
             String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions);

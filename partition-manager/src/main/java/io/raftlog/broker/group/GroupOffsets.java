@@ -29,7 +29,7 @@ public record GroupOffsets(Map<PartitionId, Offset> offsets, Map<UUID, Integer> 
     /**
      * A group's offset in one partition.
      *
-     * @param topic the name of the partition's topic, by which the coordinator stores offsets
+     * @param topic the name of the partition's topic, because the coordinator stores offsets by topic name
      * @param offset -1 if there is none
      * @param leaderEpoch -1 if unknown
      */

@@ -15,8 +15,9 @@ public interface LeaderQueries {
     CompletableFuture<TimedOffset> offset(PartitionId partition, OffsetPosition position);
 
     /**
-     * Finds the first record at or after the offset, in the batch that holds the offset. If there is none, as in a
-     * transaction marker, the result has the offset after that batch. The timestamp is -1 if it is unknown.
+     * Finds the first record at or after the offset, searching only the batch that holds the offset. If the batch has
+     * no such record (it may be a transaction marker), the result is the first offset after the batch. The timestamp is
+     * -1 if it is unknown.
      */
     CompletableFuture<TimedOffset> recordAt(PartitionId partition, long offset);
 }

@@ -45,7 +45,8 @@ public final class CrashLoopGuard {
         HaltNote first = recent.get(0);
         HaltNote last = recent.get(MAX_HALTS - 1);
         boolean sameReason = recent.stream().allMatch(note -> note.signature().equals(last.signature()));
-        // The duration is negative if the clock was set back between the halts. They then count as outside the window.
+        // The duration is negative if the clock was set back between the halts. The halts then do not count as a crash
+        // loop.
         Duration apart = Duration.between(first.at(), last.at());
         boolean withinWindow = !apart.isNegative() && apart.compareTo(WINDOW) <= 0;
         if (!sameReason || !withinWindow || last.code() == ErrorCode.STORAGE_FULL) {

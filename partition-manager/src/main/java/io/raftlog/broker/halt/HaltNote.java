@@ -41,8 +41,8 @@ public record HaltNote(
         String cause,
         int newestLevel) {
     /**
-     * The maximum length of the reason and of the cause, each in UTF-8 bytes. Both fit into one slot of
-     * {@link HaltNotes}.
+     * The maximum length of the reason and of the cause, each in UTF-8 bytes. With this limit, a note fits into one
+     * slot of {@link HaltNotes}.
      */
     static final int MAX_TEXT_BYTES = 1_800;
 
@@ -80,7 +80,8 @@ public record HaltNote(
         if (chain(failure).stream().anyMatch(NewerCommandException.class::isInstance)) {
             return ErrorCode.VERSION_TOO_OLD;
         }
-        // Check this before IOException: a codec that cannot read an entry may throw one although the disk is fine.
+        // Check for an inapplicable entry first: a codec that cannot read an entry may throw an IOException although
+        // the disk is fine.
         if (chain(failure).stream().anyMatch(InapplicableEntryException.class::isInstance)) {
             return ErrorCode.ENTRY_INAPPLICABLE;
         }

@@ -12,7 +12,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/** The metrics of a node's budgets. No metric has an address label, because callers choose their addresses. */
+/**
+ * The metrics of a node's budgets. No metric is labelled with a client address, because clients could then create any
+ * number of series.
+ */
 public final class BudgetMetrics {
     private static final String EVICTIONS =
             "Connections that were closed to make room for others, and proposals that timed out in their queue";
@@ -21,7 +24,7 @@ public final class BudgetMetrics {
     private static final String LIMIT = "Capacity of a memory budget";
     private static final String USED = "Bytes in use of a memory budget";
 
-    /** The shares that are set aside without counting their use. */
+    /** The heap shares whose usage is not measured. Only their limits are reported. */
     private static final List<HeapShare> RESERVED = List.of(
             HeapShare.HEADROOM,
             HeapShare.LARGEST_REQUEST,
@@ -47,7 +50,7 @@ public final class BudgetMetrics {
                 new BudgetMetrics(registry, share.label()).gauge("limit.bytes", LIMIT, share, HeapShare::bytes));
     }
 
-    /** Registers a share that is not a pool. */
+    /** Registers the limit and usage gauges of a heap share that no pool manages. */
     public static void register(HeapShare share, long limitBytes, LongSupplier usedBytes, NodeMetrics metrics) {
         var budget = new BudgetMetrics(metrics.registry(), share.label());
         budget.gauge("limit.bytes", LIMIT, limitBytes, Long::doubleValue);

@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
  */
 final class GroupMeters {
     /**
-     * Limits the series: only this many of the largest lags are reported. Rebalances are reported only for this many
-     * groups, those that rebalanced most recently.
+     * Limits the number of time series. Only this many lags are reported, starting with the largest. Rebalances are
+     * reported for this many groups, starting with the most recently rebalanced.
      */
     private static final int MAX_SERIES = 1_000;
 
@@ -74,7 +74,10 @@ final class GroupMeters {
         return Tags.of("group", label(lag.groupId()), "topic", lag.topic());
     }
 
-    /** A long id is shortened to a prefix and a hash, because each series would repeat up to 32 KiB. */
+    /**
+     * A long id is shortened to a prefix and a hash, because every series repeats the group id, which can be up to 32
+     * KiB long.
+     */
     private static String label(String groupId) {
         return groupId.codePointCount(0, groupId.length()) <= Names.MAX_LENGTH
                 ? groupId

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * What the metrics need of a consumer group. It has nothing for each partition, because the reports of all groups are
- * kept until the next scrape.
+ * The data about one consumer group that the metrics need. A report has no per-partition data, because the reports of
+ * all groups are kept until the next scrape.
  *
  * <p>Immutable.
  *

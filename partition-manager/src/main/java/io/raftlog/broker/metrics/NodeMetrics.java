@@ -57,7 +57,8 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     public NodeMetrics(String clusterId, int nodeId, LatestMetadata images) {
         this.images = images;
         registry.config().commonTags("cluster", clusterId, "node", Integer.toString(nodeId));
-        // Counting threads by state reads every thread several times: 45 s for the 5,000 threads of 1,000 replicas.
+        // Disable the metric of threads by state, because it reads every thread several times. That takes 45 s for the
+        // 5,000 threads of 1,000 replicas.
         registry.config().meterFilter(MeterFilter.denyNameStartsWith("jvm.threads.states"));
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
@@ -132,7 +133,8 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
         if (known != null) {
             return known;
         }
-        // A node that is never scraped would otherwise keep the counters of every topic that it has served.
+        // Also drop the counters of deleted topics here. Otherwise a node that is never scraped would keep them
+        // forever.
         forgetDeletedTopics(images.latest());
         return topics.computeIfAbsent(topic, this::newTraffic);
     }

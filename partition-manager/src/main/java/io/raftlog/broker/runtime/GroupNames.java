@@ -15,16 +15,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces the ids of Raft groups in a log line by {@code orders/1} or {@code metadata}. The layers that log, Ratis
- * among them, know only the ids, so the log's encoder does this for all of them.
+ * Replaces the ids of Raft groups in a log line by {@code orders/1} or {@code metadata}. The replacement happens in the
+ * log encoder, because Ratis and the other lower layers know only the ids.
  *
  * <p>Thread-safe.
  */
 public final class GroupNames {
-    /** The names for the log of this process. */
+    /** The instance that this process uses for its log output. */
     public static final GroupNames LOG = new GroupNames();
 
-    /** Lines about a deleted topic follow its deletion, so the most recently deleted topics keep their names. */
+    /** How many deleted topics keep their names. Log lines can still mention a topic after its deletion. */
     static final int MAX_DELETED = 1_000;
 
     /** Ratis abbreviates a group id to its last 48 bits. */
@@ -40,7 +40,7 @@ public final class GroupNames {
     private @Nullable UUID metadataGroup;
     private MetadataImage image = MetadataImage.EMPTY;
 
-    /** In the order of deletion. */
+    /** The recently deleted topics, in the order of deletion. */
     private final Map<UUID, RegisteredTopic> deleted = new LinkedHashMap<>();
 
     public synchronized void setMetadataGroup(UUID id) {
@@ -59,7 +59,10 @@ public final class GroupNames {
         image = next;
     }
 
-    /** Unknown ids are kept. A topic name has no character that text or JSON would have to escape. */
+    /**
+     * Replaces the known group ids in a line with their names. The names need no escaping, because topic names have no
+     * characters that are special in text or JSON logs.
+     */
     public String replaceIn(String line) {
         return ID.matcher(line).replaceAll(id -> nameOf(id).orElse("$0"));
     }

@@ -16,14 +16,14 @@ public final class KeyedExecutor {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     private final Executor executor;
-    /** For each key with unfinished tasks, completes when the last of them has finished. */
+    /** For each key with unfinished tasks, a future that completes when the key's last task has finished. */
     private final Map<Object, CompletableFuture<?>> tails = new ConcurrentHashMap<>();
 
     public KeyedExecutor(Executor executor) {
         this.executor = executor;
     }
 
-    /** The threads, for a task that continues after a wait. */
+    /** The underlying executor, on which a task can continue after an asynchronous wait. */
     public Executor executor() {
         return executor;
     }
@@ -47,7 +47,7 @@ public final class KeyedExecutor {
                 .copy();
     }
 
-    /** Like {@link #submit}, for a task that does not wait. */
+    /** Runs a synchronous task once the key's earlier tasks have completed. */
     public <R> CompletableFuture<R> supply(Object key, Supplier<R> task) {
         return submit(key, () -> CompletableFuture.completedFuture(task.get()));
     }

@@ -1,17 +1,23 @@
 package io.raftlog.broker.runtime;
 
-/** The limit on the list entries of one request, and their cost, on both client protocols. */
+/**
+ * Limits the number of list entries in one request, and estimates their memory. Applies to gRPC and to Kafka's
+ * protocol.
+ */
 public final class ListEntries {
     /** The limit on the entries of all lists in a request together. */
     public static final int MAX = 100_000;
 
-    /** The entries that are part of a request's fixed overhead. */
+    /** This many list entries are not charged, because a request's fixed overhead covers them. */
     public static final int FREE = 32;
 
-    /** The entries that are admitted even if memory is exhausted, so that heartbeats and commits never wait for it. */
+    /**
+     * A request with up to this many list entries is admitted even if memory is exhausted, so that heartbeats and
+     * commits never wait for memory.
+     */
     public static final int CONTROL = 128;
 
-    /** The heap of an entry's objects, its futures and its part of the response. */
+    /** The estimated heap bytes of one list entry: its objects, its futures and its part of the response. */
     private static final long BYTES = 320;
 
     private ListEntries() {}

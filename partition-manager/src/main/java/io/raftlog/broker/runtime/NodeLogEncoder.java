@@ -18,13 +18,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats a node's log as text or JSON, so that no caller can forge or flood it. Messages and exceptions quote ids that
- * clients choose.
+ * Formats a node's log as text or JSON, and prevents clients from forging log lines or flooding the log. This is needed
+ * because messages and exceptions quote ids that clients choose.
  *
  * <p>In text, only the first line of an event begins with a timestamp, and control characters are escaped. Each logger
- * that callers can trigger has a rate limit for each level, so that a flood does not roll other events out of the files.
- * Callers can also lower the level of any logger, so the events below INFO share one limit, unless the node was started
- * with their level.
+ * that callers can trigger has a rate limit for each level, so that a flood does not roll other events out of the
+ * files. Events below INFO share one rate limit across all loggers, because callers can lower the level of any logger.
+ * The shared limit does not apply to a level that the operator enabled at startup.
  *
  * <p>Logback configures an instance before it uses it; it is thread-safe from then on.
  */
@@ -33,7 +33,10 @@ public final class NodeLogEncoder extends EncoderBase<ILoggingEvent> {
     static final int VERBOSE_BURST_BYTES = 16 << 20;
     private static final int BYTES_PER_MS = 1;
 
-    /** A logger that has reached its limit is silent until it may write this much again, about a minute later. */
+    /**
+     * A logger that has reached its rate limit is silent until its token bucket has refilled to this many bytes, which
+     * takes about a minute.
+     */
     private static final int RESUME_BYTES = 64 << 10;
 
     private static final List<String> LIMITED_LOGGERS = List.of(

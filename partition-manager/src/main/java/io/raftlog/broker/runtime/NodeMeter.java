@@ -12,7 +12,7 @@ public interface NodeMeter extends PartitionReplica.Observer {
     NodeMeter NONE = new NodeMeter() {};
 
     /**
-     * A batch is on disk on a majority of the replicas. Duplicates are not reported.
+     * Called when a batch is on disk on a majority of the replicas. Duplicates are not reported.
      *
      * @param nanos the time since the batch was admitted
      */
@@ -21,7 +21,7 @@ public interface NodeMeter extends PartitionReplica.Observer {
     default void fetched(PartitionId partition, int bytes) {}
 
     /**
-     * A response was sent.
+     * Called when a response was sent.
      *
      * @param code {@code ok}, or the first error in the response
      */

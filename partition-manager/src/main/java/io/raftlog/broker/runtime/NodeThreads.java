@@ -47,7 +47,10 @@ public record NodeThreads(
                 alarms);
     }
 
-    /** Returns how many threads fit into the share. One thread needs the share's size at the minimum heap. */
+    /**
+     * Returns how many threads the heap share has memory for, at most one per processor. The share is sized for exactly
+     * one thread when the heap is at its minimum.
+     */
     private static int threads(HeapShare share, int processors) {
         return (int) Math.max(1, Math.min(processors, share.bytes() / share.bytes(HeapShare.MIN_HEAP)));
     }

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 public final class Patterns {
     static final int MAX_LENGTH = 4_096;
 
-    /** The limit on instructions. It also bounds the steps that a match takes for each character of its input. */
+    /**
+     * The limit on the instructions of a compiled pattern. It also bounds the steps that a match takes for each
+     * character of its input.
+     */
     static final int MAX_PROGRAM_SIZE = 5_000;
 
     /**
@@ -28,14 +31,14 @@ public final class Patterns {
     /** RE2/J compiles recursively, so deeper nesting could overflow the stack. */
     private static final int MAX_NESTING = 100;
 
-    /** The instructions that an operator or a group adds to its operand, at most. */
+    /** The maximum number of instructions that an operator or a group adds to a compiled pattern. */
     private static final int OPERATOR_SIZE = 3;
 
     private static final String ESCAPE = "\\\\(?:[pPx]\\{[\\w^]*+}|.)";
 
     /**
-     * One token of RE2's syntax. The last alternative matches any character. An unclosed set takes the rest of the text,
-     * so that the rest is not scanned again for each bracket.
+     * One token of RE2's syntax. The last alternative matches any character. An unclosed character class consumes the
+     * rest of the text, so that the rest is not scanned again for each opening bracket.
      */
     private static final java.util.regex.Pattern TOKEN = java.util.regex.Pattern.compile(
             "\\\\Q(?<quoted>.*?)(?:\\\\E|\\z)"
@@ -45,7 +48,10 @@ public final class Patterns {
                     + "|" + ESCAPE + "|.",
             java.util.regex.Pattern.DOTALL);
 
-    /** RE2/J loops forever when it folds the case of some characters that are newer than its Unicode tables. */
+    /**
+     * Detects the flag for case-insensitive matching. With that flag, RE2/J loops forever when it folds the case of
+     * some characters that are newer than its Unicode tables.
+     */
     private static final java.util.regex.Pattern IGNORES_CASE = java.util.regex.Pattern.compile("\\(\\?[msU-]*+i");
 
     private Patterns() {}
@@ -104,7 +110,8 @@ public final class Patterns {
                         + text.length();
                 operand += added;
             } else if (token.group("quoted") != null || token.group("flags") != null) {
-                // Flags and an empty quotation are no operands, so a repetition applies to the expression before them.
+                // Flags and an empty quoted literal cannot be repeated. A repetition that follows them applies to the
+                // preceding expression.
                 added = token.group("quoted") == null
                         ? 0
                         : token.group("quoted").length();
@@ -127,7 +134,8 @@ public final class Patterns {
             if (groupStarts.size() > MAX_NESTING) {
                 throw new PatternSyntaxException("it nests more than " + MAX_NESTING + " groups; use fewer");
             } else if (token.group("set") != null && text.contains("-[:")) {
-                // The bracket may end a range or begin a named class, so the end of the set would be uncertain.
+                // In "-[:", the bracket may end a range or begin a named class, so this scanner cannot tell where the
+                // character class ends.
                 throw new PatternSyntaxException("-[: is ambiguous in a character class; put the hyphen last");
             }
         }

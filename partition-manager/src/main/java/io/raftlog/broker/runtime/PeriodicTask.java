@@ -52,7 +52,7 @@ public final class PeriodicTask implements AutoCloseable {
         return name;
     }
 
-    /** Returns the failure of the last run, if the run before it failed too. */
+    /** Returns the failure of the last run if the last two runs both failed. */
     Optional<Throwable> recurringFailure() {
         return Optional.ofNullable(recurringFailure);
     }

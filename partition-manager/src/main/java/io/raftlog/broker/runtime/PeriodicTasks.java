@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Creates the periodic tasks of a node, and reports those that keep failing. Otherwise a node whose retention or
- * placement has stopped would look healthy.
+ * Creates the periodic tasks of a node, and reports those that keep failing. Without that report, a node whose
+ * retention or placement has stopped would look healthy.
  *
  * <p>Thread-safe.
  */

@@ -55,7 +55,8 @@ public final class RequestException extends RuntimeException {
     }
 
     /**
-     * Unwraps the failure of a future, inside {@code handle} or {@code exceptionally}. Rethrows any other exception.
+     * Extracts the request's exception from a future's failure, and rethrows any other exception. For use inside
+     * {@code handle} or {@code exceptionally}.
      */
     public static RequestException unwrap(Throwable failure) {
         return find(failure).orElseThrow(() -> new CompletionException(Futures.cause(failure)));

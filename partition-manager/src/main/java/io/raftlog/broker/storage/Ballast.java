@@ -9,8 +9,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.SplittableRandom;
 
 /**
- * A file that only reserves disk space. On a full disk it is deleted, so that the node can start, serve reads and trim
- * topics.
+ * A file that only reserves disk space. The file is deleted when the disk is full, so that the node can start, serve
+ * reads and trim topics.
  *
  * <p>Confined to one thread at a time.
  */

@@ -47,7 +47,7 @@ final class CompactionScheduler {
     private final Map<PartitionId, Long> failedUntilMs = new HashMap<>();
     /** Whether the last pass found overdue records that the Raft log still refers to. */
     private boolean waiting;
-    /** Created lazily, because it allocates a large buffer. */
+    /** The cleaner is created lazily, because it allocates a large buffer. */
     private @Nullable LogCleaner cleaner;
 
     /**

@@ -157,7 +157,7 @@ public final class DataDirectory implements AutoCloseable {
         return files != null && files.length > 0;
     }
 
-    /** Whether this node has ever opened the metadata group, which it does before any other. */
+    /** Whether this node has ever opened the metadata group, which a node opens before any other Raft group. */
     public boolean hasData() {
         return hasFounded() || hasJoined() || hasMetadata();
     }
@@ -263,7 +263,8 @@ public final class DataDirectory implements AutoCloseable {
      */
     void discard(PartitionId id) throws IOException {
         discard(partition(id));
-        // These sibling directories exist if a seed was being received or installed.
+        // These sibling directories exist if a seed (a copy of another replica's files) was being received or
+        // installed.
         for (Path beside : SeedInstallation.siblings(partition(id))) {
             discard(beside);
         }

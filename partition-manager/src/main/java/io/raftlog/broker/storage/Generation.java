@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The generation of the cluster that this node's data belongs to. Each recovery from a lost majority begins a higher
- * one, and nodes of different generations exchange no messages. When a node finds a peer in a higher generation, it
- * joins that generation if it has prepared for it or has no data. Otherwise the node is fenced.
+ * one, and nodes of different generations exchange no messages. When a node finds a peer in a higher generation, the
+ * node joins that generation if it has prepared for the recovery or has no data. Otherwise the node is fenced.
  *
  * <p>Thread-safe. The lock only orders the writes of the files. Queries, such as {@link #refusal} for each frame, never
  * take it.
@@ -50,7 +50,7 @@ public final class Generation {
     /** Whether all other nodes are refused, whatever their generation. */
     private volatile boolean isolated;
 
-    /** Whether a caller has claimed a higher generation since {@link #takeSuspicion}. */
+    /** Whether a caller has claimed a higher generation since the last call of {@link #takeSuspicion}. */
     private volatile boolean suspicious;
 
     private Generation(int nodeId, Disk disk, Path directory, BooleanSupplier hasData) throws IOException {
@@ -90,9 +90,10 @@ public final class Generation {
     }
 
     /**
-     * Returns the given nodes, and the survivors of the latest recovery and of the prepared one. A node that rebuilds
-     * its metadata needs the survivors as contacts, because all founding nodes may be lost. An address in {@code known}
-     * takes precedence, because a survivor may have been replaced since the recovery.
+     * Returns the nodes to contact: those in {@code known}, and the survivors of the latest recovery and of any
+     * prepared recovery. A node that rebuilds its metadata needs the survivors as contacts, because all founding nodes
+     * may be lost. An address in {@code known} takes precedence, because a survivor may have been replaced since the
+     * recovery.
      */
     public List<RaftMember> contacts(List<RaftMember> known) {
         GenerationFile now = state;
@@ -113,7 +114,7 @@ public final class Generation {
         return fenced;
     }
 
-    /** Returns why messages from or to a node of this generation are refused; empty if they are allowed. */
+    /** Returns why messages from or to a node of generation {@code other} are refused; empty if they are allowed. */
     public Optional<String> refusal(long other) {
         if (other > current()) {
             // Anybody can claim a generation, so the claim is not trusted. This node asks its peers instead.
@@ -154,7 +155,7 @@ public final class Generation {
                 begin();
                 return;
             }
-            // Isolate first, so that no data of the old generation can arrive after the check.
+            // Refuse all nodes first, so that no data of the old generation can arrive after the check for data below.
             isolated = true;
             if (!hasData.getAsBoolean()) {
                 write(GenerationFile.newBuilder().setGeneration(other).build());
@@ -194,14 +195,15 @@ public final class Generation {
         write(state.toBuilder().setPrepared(order).build());
     }
 
-    /** The order that this node is prepared for; the default instance if there is none. */
+    /** The recovery order that this node is prepared for; the default instance if there is none. */
     public RecoveryOrder prepared() {
         return state.getPrepared();
     }
 
     /**
-     * Begins the prepared order, durably. If the metadata group has a quorum, this node is in the new generation at
-     * once. Otherwise it refuses all nodes until the order is {@linkplain #finish finished} and the node has restarted.
+     * Durably begins the prepared recovery order. If the metadata group has a quorum, this node is in the new
+     * generation at once. Otherwise this node refuses all other nodes until the order is {@linkplain #finish finished}
+     * and the node has restarted.
      */
     public synchronized void begin() throws IOException {
         if (isolated || !state.hasPrepared()) {
@@ -215,13 +217,13 @@ public final class Generation {
         }
     }
 
-    /** The order that has begun and is not finished; this survives a crash. */
+    /** The recovery order that has begun but not finished, if any. It is stored on disk, so it survives a crash. */
     public Optional<RecoveryOrder> unfinished() {
         GenerationFile now = state;
         return now.getBegun() ? Optional.of(now.getPrepared()) : Optional.empty();
     }
 
-    /** Durably enters the generation of the prepared order. */
+    /** Durably enters the generation of the prepared recovery order. */
     public synchronized void finish() throws IOException {
         write(GenerationFile.newBuilder()
                 .setGeneration(state.getPrepared().getGeneration())

@@ -18,7 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Retention, compaction and scrubbing of the replicas on this node, each on its own thread.
+ * Runs retention, compaction and scrubbing for the replicas on this node. Each of the three has its own thread.
  *
  * <p>Thread-safe.
  */

@@ -44,8 +44,8 @@ public final class NewReplicas {
     /**
      * Records the given replicas in the file. Must be called before any of them is opened.
      *
-     * @param blank the replicas on this node that have never held entries according to the metadata. That metadata must
-     *     include every change committed before this process started
+     * @param blank this node's replicas that, according to the metadata, have never held Raft entries. That metadata
+     *     must include every change committed before this process started
      */
     public void expect(Set<PartitionId> blank) {
         try {
@@ -76,8 +76,8 @@ public final class NewReplicas {
     }
 
     /**
-     * Returns the history with which to open a replica that was passed to {@link #expect}. A replica counts as new only
-     * the first time, because afterwards it may have had entries.
+     * Returns whether a replica is new or has an unknown history. The replica must have been passed to {@link #expect}.
+     * It counts as new only when it is first opened, because afterwards it may have held Raft entries.
      *
      * @throws IOException if the replica could not be recorded in the file, and so must not be opened
      */

@@ -23,8 +23,8 @@ public record OpenFileLimit(long max, long open) {
     private static final int MIN_SOCKETS = 80;
 
     /**
-     * The descriptors of an idle replica: two for the partition log (one is for zero-copy sends), and one each for the
-     * Raft log, the durable mark and the lock.
+     * The file descriptors of an idle replica. The partition log has two, one of them for zero-copy sends. The Raft
+     * log, its durable mark file and the lock file have one each.
      */
     private static final int PER_IDLE_REPLICA = 5;
 
@@ -50,12 +50,18 @@ public record OpenFileLimit(long max, long open) {
         return (int) Math.max(1, Math.min(Integer.MAX_VALUE, (max - RESERVED - sockets()) / PER_REPLICA));
     }
 
-    /** Returns how many sealed segments of all replicas together may have their files open while nobody reads them. */
+    /**
+     * Returns how many sealed segments may stay open in the file cache while they are not being read. The limit is for
+     * the whole node.
+     */
     public int sealedSegments() {
         return Math.min(MAX_SEALED_SEGMENTS, Math.max(1, replicas() / PER_SEGMENT));
     }
 
-    /** Returns how many connections all ports together may accept. Their descriptors are not budgeted for replicas. */
+    /**
+     * Returns how many connections all ports together may accept. The descriptors for these connections are not
+     * available to replicas.
+     */
     public int sockets() {
         return (int) Math.min(Integer.MAX_VALUE, Math.max(MIN_SOCKETS, max / 4));
     }

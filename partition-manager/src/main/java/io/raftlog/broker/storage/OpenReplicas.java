@@ -47,7 +47,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         this.observer = observer;
     }
 
-    /** Opens or creates a replica's files. Its Raft group calls this to get the state machine. */
+    /** Opens or creates a replica's files. The replica's Raft group calls this method to get its state machine. */
     public ReplicatedStateMachine open(PartitionId id) {
         try {
             PartitionReplica replica =
@@ -93,7 +93,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         return Optional.ofNullable(serving.get(id));
     }
 
-    /** Empty unless the replica is serving requests. */
+    /** Returns a partition's replica; empty unless the replica is serving requests. */
     Optional<PartitionReplica> replica(PartitionId id) {
         return Optional.ofNullable(serving.get(id));
     }

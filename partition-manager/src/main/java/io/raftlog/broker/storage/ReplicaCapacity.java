@@ -27,7 +27,10 @@ import org.slf4j.LoggerFactory;
 public record ReplicaCapacity(int replicas, String limit) {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCapacity.class);
 
-    /** An idle replica has five threads, and more during its elections. */
+    /**
+     * The threads budgeted per replica: five for an idle replica, plus one as a margin for the extra threads of
+     * elections.
+     */
     private static final int THREADS_PER_REPLICA = 6;
     /** The threads reserved for the node itself and for clients. */
     private static final int OTHER_THREADS = 250;

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies this node's replicas in the background, one at a time and throttled, and requests a rebuild of those that
- * are damaged.
+ * Verifies this node's replicas in the background, and requests a rebuild of each damaged replica. Replicas are read
+ * one at a time, at a limited rate.
  *
  * <p>Opening a replica only checks what is newer than its checkpoint, and older records are rarely read. Without
  * scrubbing, damage would be found only when another replica is lost and has to be copied from the damaged one.

@@ -18,11 +18,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Divides the heap for producers, aborted transactions and segments among the replicas of this node. A batch of only 70
- * bytes can add a producer, an aborted transaction or a segment. With many partitions, a fixed limit for each would not
- * protect the heap.
+ * bytes can add a producer, an aborted transaction or a segment. A fixed limit per partition would not protect the heap
+ * on a node with many partitions.
  *
- * <p>Only a leader can refuse a producer, but its followers store that producer too. So each node announces its limit
- * in its heartbeats, and leaders apply the lowest.
+ * <p>Only a leader can refuse a new producer, but followers also store the state of every accepted producer. Each node
+ * therefore announces its limit in its heartbeats, and leaders apply the lowest limit.
  *
  * <p>Thread-safe; one thread calls {@link #update}.
  */
@@ -36,7 +36,7 @@ public final class ReplicaStateLimits {
     /** The heap budgeted per producer. It covers the two copies of the producer's state that a leader has. */
     private static final long PRODUCER_BYTES = 500;
 
-    /** The heap of a segment without its index entries. */
+    /** The estimated heap bytes of a segment, without its index entries. */
     private static final long SEGMENT_BYTES = 512;
 
     private static final Refusal FULL_ELSEWHERE = new Refusal(
@@ -77,12 +77,15 @@ public final class ReplicaStateLimits {
         return producerLimit;
     }
 
-    /** The number of producers for each partition that this node has room for. */
+    /** How many producers per partition this node has heap for. */
     public int ownProducerLimit() {
         return ownProducerLimit;
     }
 
-    /** The partitions that are full on this node. Nodes without a replica must not add them to transactions. */
+    /**
+     * The partitions that have no room on this node for more producers or aborted transactions. A node without a
+     * replica of such a partition must not add it to a transaction.
+     */
     public Set<PartitionId> fullPartitions() {
         return fullPartitions;
     }
@@ -102,12 +105,13 @@ public final class ReplicaStateLimits {
     }
 
     /**
-     * Decides whether a transaction may add a partition. The transaction's marker cannot be refused, and it adds a
-     * producer and an aborted transaction to the partition even if no batch precedes it.
+     * Decides whether a transaction may add a partition. The limits are checked now, because the transaction's marker
+     * cannot be refused later. Even without any batch, the marker can add a producer and an aborted transaction to the
+     * partition.
      *
      * @param isFullElsewhere tests whether a partition is among the {@link #fullPartitions} of another node. The test
      *     cannot tell known producers from new ones, so it is used only if this node has no replica
-     * @return empty if the partition has room for both
+     * @return empty if the partition has room for another producer and another aborted transaction
      */
     public Optional<Refusal> transactionRefusal(
             OpenReplicas open, Predicate<PartitionId> isFullElsewhere, PartitionId partition, long producerId) {
@@ -141,9 +145,9 @@ public final class ReplicaStateLimits {
     }
 
     /**
-     * Whether nodes without a replica must refuse to add a partition to transactions. Those nodes also refuse producers
-     * that the partition knows, so the threshold is an eighth above the producer limit. Only markers can add producers
-     * beyond the limit.
+     * Whether nodes without a replica must refuse to add a partition to transactions. Those nodes cannot tell known
+     * producers from new ones, and refuse both. So that known producers can continue at the producer limit, the
+     * threshold is an eighth higher. Only transaction markers can add producers beyond the limit.
      */
     boolean isFull(int producers, IntSupplier aborted) {
         return transactionRefusal(producers - producerLimit / 8, aborted).isPresent();
@@ -159,7 +163,7 @@ public final class ReplicaStateLimits {
                 .filter(replica -> isFull(replica.producerCount(), replica::abortedBytes))
                 .map(PartitionReplica::id)
                 .collect(Collectors.toUnmodifiableSet());
-        // The other half of the share is for the indexes.
+        // Segments get half of their heap share. The other half is for their indexes.
         int segmentLimit = fairLimit(
                 replicas.stream().mapToInt(PartitionReplica::segmentCount).toArray(),
                 HeapShare.SEGMENTS.bytes(heap) / 2 / SEGMENT_BYTES);
@@ -179,7 +183,9 @@ public final class ReplicaStateLimits {
         abortedLimit = fairLimit(bytes, HeapShare.ABORTED_TRANSACTIONS.bytes(heap));
     }
 
-    /** Returns whether idle producers should expire early. That starts before any partition reaches its limit. */
+    /**
+     * Returns whether idle producers should expire early. Early expiry starts before any partition reaches its limit.
+     */
     boolean countProducers(int[] counts) {
         long capacity = HeapShare.PRODUCERS.bytes(heap) / PRODUCER_BYTES;
         long total = Arrays.stream(counts).asLongStream().sum();
@@ -192,9 +198,9 @@ public final class ReplicaStateLimits {
     }
 
     /**
-     * Returns the highest count that all replicas can grow to without exceeding the capacity together. There is no
-     * limit while at most half of the capacity is in use, so that one replica can use more than an equal share. The
-     * result is never below an equal share of half the capacity.
+     * Returns a per-replica limit: the highest count that every replica can grow to while their total stays within the
+     * capacity. There is no limit while at most half of the capacity is in use, so that one replica can use more than
+     * an equal share. The result is never below an equal share of half the capacity.
      */
     static int fairLimit(int[] counts, long capacity) {
         if (Arrays.stream(counts).asLongStream().sum() <= capacity / 2) {

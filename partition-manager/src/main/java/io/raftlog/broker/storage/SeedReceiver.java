@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Receives seeds from the {@link SeedSender} of other nodes.
+ * Receives seeds (copies of a replica's files) from the {@link SeedSender} of other nodes.
  *
  * <p>Thread-safe.
  *
@@ -25,7 +25,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<SeedRequest, SeedResponse> method)
         implements SeedSource {
-    /** The source may pause for its rate limit, or to checksum the part of a file that was received earlier. */
+    /**
+     * The timeout is long because the sender may pause, either for its rate limit or to checksum the part of a file
+     * that was received earlier.
+     */
     private static final Duration PARTITION_READ_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration METADATA_READ_TIMEOUT = Duration.ofSeconds(10);

@@ -28,13 +28,16 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
     public static final PeerPort.Method<SeedRequest, SeedResponse> PARTITIONS =
             new PeerPort.Method<>("partition-seeds", SeedRequest.parser(), SeedResponse.parser());
 
-    /** The metadata has its own method, so that a joining node does not wait for the seeds of large partitions. */
+    /**
+     * Seeds of the metadata group use a separate RPC method, so that a joining node does not wait behind the seeds of
+     * large partitions.
+     */
     public static final PeerPort.Method<SeedRequest, SeedResponse> METADATA =
             new PeerPort.Method<>("metadata-seeds", SeedRequest.parser(), SeedResponse.parser());
 
     private static final Logger LOG = LoggerFactory.getLogger(SeedSender.class);
 
-    /** Each stream keeps files open and prevents their deletion. */
+    /** The number of streams is limited because each keeps files open and prevents their deletion. */
     private static final int MAX_STREAMS = 4;
 
     private final SeedOffers offers;
@@ -101,7 +104,10 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
         T run() throws IOException;
     }
 
-    /** Runs a read, and logs a disk failure. The receiver logs it too, but the faulty disk is on this node. */
+    /**
+     * Runs a read, and logs a disk failure. The receiver logs the failure too, but it also belongs in this node's log,
+     * because the faulty disk is here.
+     */
     private static <T> T fromDisk(DiskRead<T> read) throws IOException {
         try {
             return read.run();

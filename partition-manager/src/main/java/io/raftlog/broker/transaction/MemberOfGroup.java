@@ -15,7 +15,7 @@ public record MemberOfGroup(String groupId, UUID memberId) {
         return groupId + SEPARATOR + memberId;
     }
 
-    /** Parses a transactional id; empty if it is not that of a group member. */
+    /** Parses a transactional id; returns empty if the id does not belong to a group member. */
     public static Optional<MemberOfGroup> of(String transactionalId) {
         int end = transactionalId.lastIndexOf(SEPARATOR);
         if (end <= 0) {

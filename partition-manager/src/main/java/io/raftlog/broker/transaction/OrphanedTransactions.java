@@ -45,7 +45,10 @@ public final class OrphanedTransactions {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration NOTICE_DURATION = Duration.ofHours(24);
 
-    /** Limits the size of the node's status. The node's log lists every transaction whose outcome is lost. */
+    /**
+     * Limits the notices in the node's status, to keep it small. The node's log still lists every transaction whose
+     * outcome is lost.
+     */
     private static final int MAX_NOTICES = 100;
 
     private final LatestMetadata images;
@@ -53,12 +56,15 @@ public final class OrphanedTransactions {
     private final BooleanSupplier recovered;
     private final InstantSource clock;
 
-    /** The descriptions of the transactions that were aborted without a known outcome, and when that was. */
+    /**
+     * The transactions that were aborted because their outcome is unknown. Maps each description to the time of the
+     * abort.
+     */
     private final Map<String, Instant> aborted = new ConcurrentHashMap<>();
 
     private record Orphan(LocalPartition partition, Producer producer, LatestTransaction open) {}
 
-    /** @param recovered whether the cluster was ever recovered */
+    /** @param recovered whether the cluster was ever recovered from a lost majority */
     public OrphanedTransactions(
             LatestMetadata images, LocalPartitions partitions, BooleanSupplier recovered, InstantSource clock) {
         this.images = images;
@@ -68,8 +74,9 @@ public final class OrphanedTransactions {
     }
 
     /**
-     * Appends the missing markers in the partitions that this node leads, and returns the delay before the next run,
-     * which repeats a failed append. The metadata must include every change that was committed before this node started.
+     * Appends the missing markers in the partitions that this node leads. Returns the delay before the next run, which
+     * retries any append that failed. This node's copy of the metadata must include every change that was committed
+     * before this node started.
      */
     public Duration run() {
         Instant now = clock.instant();
@@ -103,8 +110,8 @@ public final class OrphanedTransactions {
     }
 
     /**
-     * Returns notices for the transactions whose outcome is lost. Those that the next run will abort are included, so
-     * that they are reported as soon as their partition has a leader.
+     * Returns notices for the transactions whose outcome is lost. Includes the transactions that the next run will
+     * abort, so that they are reported as soon as their partition has a leader.
      */
     public List<StatusNotice> notices() {
         SortedSet<String> messages = new TreeSet<>();
@@ -142,7 +149,10 @@ public final class OrphanedTransactions {
                                 .map(open -> new Orphan(partition, producer, open)));
     }
 
-    /** Whether the producer is older than a recovery of the metadata, or the offset older than a takeover. */
+    /**
+     * Whether the producer id was allocated before a recovery of the metadata, or the offset was written before a
+     * recovery of the partition. A recovery shows as a large gap between leader epochs.
+     */
     private boolean mayBeOrphan(LocalPartition partition, long producerId, long offset) {
         int epoch = partition.leadingEpoch();
         return precedesMetadataRecovery(producerId) || epoch - partition.epochAt(offset, epoch) > RecoveryPlan.TERM_GAP;
@@ -162,7 +172,8 @@ public final class OrphanedTransactions {
         Outcome outcome = find(orphan)
                 .map(known -> known.outcomeOf(producerId, orphan.open().number()))
                 .orElse(Outcome.UNKNOWN);
-        // A recovery of the metadata aborts all open transactions, although a lost entry may have committed them.
+        // A recovery of the metadata aborts all open transactions, although a lost entry may have committed them. An
+        // abort is therefore not trusted if the producer is older than the recovery.
         return outcome == Outcome.ABORTED && precedesMetadataRecovery(producerId) ? Outcome.UNKNOWN : outcome;
     }
 

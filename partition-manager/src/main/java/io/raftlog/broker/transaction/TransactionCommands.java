@@ -56,7 +56,7 @@ public final class TransactionCommands {
     private final long sender = ThreadLocalRandom.current().nextLong();
     private final List<Queued> queue = new ArrayList<>();
 
-    /** The latest report of markers in the queue, by transactional id. */
+    /** For each transactional id, the latest queued command that reports written markers. */
     private final Map<String, Queued> reports = new HashMap<>();
 
     private boolean inFlight;

@@ -27,8 +27,8 @@ import java.util.function.Supplier;
  *
  * <p>The SDK and version 2 of Kafka's transaction protocol (KIP-890) give each transaction a producer epoch of its own,
  * so a delayed command is harmless, and any node may propose it. In version 1 a producer keeps its epoch, and a delayed
- * command could end the wrong transaction. Such a command takes a {@code coordinatorEpoch}: it is ignored once another
- * coordinator has started. Other callers pass {@link #ANY_EPOCH}.
+ * command could end the wrong transaction. A version 1 command therefore carries a {@code coordinatorEpoch}, and is
+ * ignored once another coordinator has started. Other callers pass {@link #ANY_EPOCH}.
  *
  * <p>Thread-safe.
  */
@@ -86,8 +86,8 @@ public final class TransactionCoordinator {
     private CompletableFuture<TransactionalProducer> begin(
             TransactionalProducer current, int timeoutMs, LongSupplier coordinatorEpoch) {
         String id = current.transactionalId();
-        // Unused ids are evicted above maxIdBytes. Twice that size is reached only if ids are created faster than they
-        // are evicted, or if too many transactions are open.
+        // Refuse new ids at twice maxIdBytes. Eviction of unused ids starts at maxIdBytes, so this happens only if ids
+        // are created faster than they are evicted, or if too many transactions are open.
         long bytes = replica().bytes();
         if (bytes >= 2 * limits.maxIdBytes() && replica().find(id).isEmpty()) {
             return new RequestException(
@@ -126,8 +126,8 @@ public final class TransactionCoordinator {
     }
 
     /**
-     * Throws unless the producer has added offsets to its open transaction. Only the coordinator's replica is recent
-     * enough for this check.
+     * Throws unless the producer has added offsets to its open transaction. Call it only on the coordinator, because
+     * the metadata replica of another node may be stale.
      */
     public void verifyOffsets(TransactionalProducer producer) {
         requireAccepted(
@@ -179,7 +179,10 @@ public final class TransactionCoordinator {
                         .toFuture());
     }
 
-    /** Aborts a producer's open transaction in all its partitions, provided that it includes the given partition. */
+    /**
+     * Aborts a producer's open transaction in all its partitions, provided that the transaction includes the given
+     * partition.
+     */
     public CompletableFuture<Void> abort(long producerId, short epoch, PartitionId partition) {
         Optional<Transaction> found =
                 replica().ofProducer(producerId).filter(one -> one.partitions().contains(partition));

@@ -33,7 +33,10 @@ public final class TransactionExpiration {
     private static final Duration ID_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     private static final int MAX_IDS_PER_COMMAND = 10_000;
-    /** Limits the size of a Raft entry, because all commands of one call may be batched into the same entry. */
+    /**
+     * Limits the ids that one call of {@link #propose} expires, because all its commands may be batched into one Raft
+     * entry.
+     */
     private static final int MAX_IDS_PER_CALL = 5 * MAX_IDS_PER_COMMAND;
 
     /** Matches counters and the parts of UUIDs. */
@@ -72,7 +75,7 @@ public final class TransactionExpiration {
         }
     }
 
-    /** The commands to propose now. If one is lost, a later call returns it again. */
+    /** The commands to propose now. If a command is lost, a later call returns it again. */
     List<TransactionChange> due(Transactions transactions) {
         List<TransactionChange> commands = timedOut(transactions);
         long sinceCheckNanos = nanoTime.getAsLong() - lastIdCheckNanos;
@@ -94,8 +97,8 @@ public final class TransactionExpiration {
     }
 
     /**
-     * Returns a command for each transaction that has timed out. The wall clock may jump, so it is used only for a
-     * transaction's age when the transaction is first seen. From then on the monotonic clock counts.
+     * Returns a command for each transaction that has timed out. The wall clock may jump, so it is used only once per
+     * transaction, to find its initial age. Further time is measured with the monotonic clock.
      */
     private List<TransactionChange> timedOut(Transactions transactions) {
         List<Transaction> unfinished = transactions.unfinished();

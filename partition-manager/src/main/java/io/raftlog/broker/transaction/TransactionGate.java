@@ -31,9 +31,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Admits a producer's batches to a partition only while its transaction is open and includes the partition. A delayed
- * batch could otherwise begin a transaction that is never ended. Decisions are based on this node's replica of the
- * transactions, which may be stale.
+ * Admits a producer's batches to a partition only while the producer's transaction is open and includes the partition.
+ * A delayed batch could otherwise begin a transaction that is never ended. Decisions are based on this node's replica
+ * of the transactions, which may be stale.
  *
  * <p>Thread-safe.
  */
@@ -47,17 +47,18 @@ public final class TransactionGate {
     private static final Duration TYPICAL_LAG = Duration.ofMillis(100);
 
     /**
-     * Above this total size, waiting batches are shed early. Otherwise a little traffic with unknown producer ids could
-     * fill the pool of requests.
+     * If the waiting batches exceed this total size, they are refused before their timeout (load shedding). Otherwise a
+     * little traffic with unknown producer ids could fill the memory pool for requests.
      */
     static final long MAX_WAITING_BYTES = 4 << 20;
 
-    /** The heap of a waiting batch's futures and timer. */
+    /** The estimated heap bytes that one waiting batch needs for its futures and its timer. */
     private static final int WAITER_BYTES = 1024;
 
     /**
-     * The number of waiting batches above which new ones are refused at once. Shedding alone is not enough, because it
-     * begins only after {@link #SHED_DELAY}. The limit is half as high for batches of unknown producers.
+     * The number of waiting batches above which new ones are refused at once. {@link #MAX_WAITING_BYTES} alone is not
+     * enough, because it takes effect only after {@link #SHED_DELAY}. The limit is half as high for batches of unknown
+     * producers.
      */
     static final int MAX_WAITING_BATCHES = 8_192;
 
@@ -73,8 +74,8 @@ public final class TransactionGate {
     private record Writer(String transactionalId, long producerId, short epoch, PartitionId partition)
             implements Comparable<Writer> {
         /**
-         * A client chooses all components, so it can force hash collisions. Unless the keys are comparable, a hash map
-         * then takes quadratic time.
+         * A client chooses all fields of a Writer, so it can force hash collisions. Unless the keys are comparable, a
+         * hash map then takes quadratic time.
          */
         private static final Comparator<Writer> ORDER = Comparator.comparingLong(Writer::producerId)
                 .thenComparing(Writer::partition)
@@ -87,7 +88,7 @@ public final class TransactionGate {
         }
     }
 
-    /** Waits until a query of the replica has a result. */
+    /** A pending query of the local metadata replica. The future completes when the query has a result. */
     private record Waiter<T>(Supplier<Optional<T>> query, CompletableFuture<Optional<T>> result) {
         void poll() {
             Optional<T> found = query.get();
@@ -173,7 +174,8 @@ public final class TransactionGate {
                     waitingBatches.decrementAndGet();
                     waitingBytes.addAndGet(-WAITER_BYTES - bytes);
                     if (failure == null) {
-                        // The caller's callback appends the batch here, before the writer's next batch is admitted.
+                        // Completing the future runs the caller's callback, which appends the batch. The writer's next
+                        // batch is admitted only afterwards.
                         number.complete(found);
                     } else {
                         number.completeExceptionally(failure);
@@ -185,7 +187,10 @@ public final class TransactionGate {
         return number;
     }
 
-    /** Above {@link #MAX_WAITING_BYTES}, gives the waiting batches {@link #SHED_DELAY} and then refuses them. */
+    /**
+     * If the waiting batches exceed {@link #MAX_WAITING_BYTES}, lets them wait for another {@link #SHED_DELAY} and then
+     * refuses them.
+     */
     private void shedIfFull() {
         if (waitingBytes.get() > MAX_WAITING_BYTES && shedding.compareAndSet(false, true)) {
             long lastTicket = tickets.get();
@@ -201,8 +206,8 @@ public final class TransactionGate {
     }
 
     /**
-     * Adds the partitions that have waiting batches to the transaction. In version 2 of Kafka's transaction protocol,
-     * the partition leader does this on behalf of the producer (KIP-890).
+     * Adds each given partition to the transaction if a batch is waiting for that partition. In version 2 of Kafka's
+     * transaction protocol, the partition leader does this on behalf of the producer (KIP-890).
      */
     public void enlist(String transactionalId, long producerId, short epoch, Set<PartitionId> partitions) {
         resolveWaitingBatches(
@@ -275,8 +280,8 @@ public final class TransactionGate {
      * @param coordinatorEpoch as in {@link TransactionCommands#send(TransactionChange, long)}
      */
     public CompletableFuture<TransactionReply> enlist(TransactionChange enlist, long coordinatorEpoch) {
-        // If the replica has an older epoch than the producer, the replica probably lags. The wait is short, because
-        // the producer's epoch may never have been assigned.
+        // If the replica has an older epoch than the producer, the replica probably lags. Wait for it, but only
+        // briefly, because the producer may have sent an epoch that was never assigned.
         return waitWhile(
                         enlist.getId(),
                         before -> before.producerId() == enlist.getEnlist().getProducerId()
@@ -344,8 +349,8 @@ public final class TransactionGate {
     }
 
     /**
-     * Returns a future that fails with the refusal. UNKNOWN_PRODUCER is replaced, because in a produce response it
-     * would mean that the partition has lost the producer's state.
+     * Returns a future that fails with the refusal. UNKNOWN_PRODUCER is replaced by another code, because in a produce
+     * response it would mean that the partition has lost the producer's state.
      */
     private static CompletableFuture<Long> refused(TransactionReply.Refused refused) {
         Refusal refusal = refused.refusal();

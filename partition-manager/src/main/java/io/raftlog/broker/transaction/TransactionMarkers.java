@@ -25,12 +25,12 @@ import java.util.stream.Collectors;
  * <p>Thread-safe.
  */
 public final class TransactionMarkers {
-    /** The delay between passes while a transaction lacks markers. */
+    /** The delay between calls of {@link #pass} while a transaction still lacks markers. */
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
     private static final Duration IDLE_INTERVAL = Duration.ofSeconds(1);
 
-    /** Ends the part of a transaction that consists of consumer offsets. The group coordinator implements it. */
+    /** Commits or aborts the consumer offsets of a transaction. The group coordinator implements this interface. */
     @FunctionalInterface
     public interface TransactionalOffsets {
         /** Commits or aborts the offsets of a producer's transaction. Fails unless this node is the coordinator. */
@@ -116,7 +116,8 @@ public final class TransactionMarkers {
                 .find(transaction.id())
                 .filter(transaction::equals)
                 .isPresent()) {
-            // The transaction has ended since this pass began, and the producer may have begun the next one.
+            // The transaction has ended since this pass began, and the producer may have begun the next one. Skip the
+            // marker, or it could end that next transaction.
             inFlight.remove(marker);
             return;
         }
@@ -131,8 +132,8 @@ public final class TransactionMarkers {
     }
 
     /**
-     * Reports a written marker to the metadata group. If the report is lost, the next pass repeats it without writing a
-     * second marker.
+     * Reports a written marker to the metadata group. If the report is lost, the next pass repeats the report without
+     * writing a second marker.
      */
     private void report(Marker marker) {
         commands.send(TransactionChanges.finished(

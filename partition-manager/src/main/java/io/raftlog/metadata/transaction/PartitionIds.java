@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Converts between partition ids and their message. An invalid message throws {@link IllegalArgumentException}. */
+/**
+ * Converts between partition ids and their protobuf message. An invalid message throws
+ * {@link IllegalArgumentException}.
+ */
 public final class PartitionIds {
     private PartitionIds() {}
 

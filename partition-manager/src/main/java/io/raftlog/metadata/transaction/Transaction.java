@@ -15,7 +15,8 @@ import java.util.function.Predicate;
  * @param previousEpoch the epoch that the current producer had before its last bump; -1 for none (KIP-360, KIP-890)
  * @param previousProducerId the previous producer id, whose epochs were exhausted; -1 for none
  * @param number the sequence number of the id's latest transaction
- * @param lastAborted the number of the latest aborted transaction; 0 for none. All later ones that ended were committed
+ * @param lastAborted the number of the latest aborted transaction; 0 for none. Every later transaction that has ended
+ *     was committed
  * @param previousNumber the number of the last transaction of the previous producer id
  * @param partitions the partitions in the transaction; once it is decided, those that still lack their marker
  * @param offsets whether the transaction includes consumer offsets; once it is decided, whether these still have to be
@@ -91,14 +92,14 @@ public record Transaction(
                 nowMs);
     }
 
-    /** Whether this is the last usable epoch. The highest one is reserved for fencing. */
+    /** Whether this is the last usable epoch. The epoch above it is reserved for fencing. */
     public static boolean isLast(short epoch) {
         return epoch >= Short.MAX_VALUE - 1;
     }
 
     /**
-     * Whether this was the producer's id and epoch before the last epoch bump. A producer that missed the response
-     * still uses them.
+     * Whether the given id and epoch were the producer's before the last epoch bump. A producer that missed the
+     * response to the bump still uses them.
      */
     boolean isPreviousIdentity(long oldProducerId, short oldEpoch) {
         return previousEpoch != NO_EPOCH
@@ -108,8 +109,8 @@ public record Transaction(
 
     /**
      * Returns the outcome of a transaction of the current or the previous producer id. A recovery needs the outcome if
-     * the marker is lost. The number alone is ambiguous, because after a recovery of the metadata the next producer id
-     * reuses the numbers of lost transactions.
+     * the marker is lost. The producer id is needed as well as the transaction's number, because the numbers of lost
+     * transactions are reused after a recovery of the metadata.
      */
     public Outcome outcomeOf(long ofProducerId, long ofNumber) {
         if (ofNumber < lastAborted || ofNumber > (ofProducerId == producerId ? number : previousNumber)) {
@@ -168,7 +169,7 @@ public record Transaction(
         return decided(Phase.PREPARE_ABORT, epoch, previousEpoch, nowMs);
     }
 
-    /** Decides the transaction and bumps the epoch, so that late requests cannot affect the next one. */
+    /** Decides the transaction and bumps the epoch, so that late requests cannot affect the next transaction. */
     Transaction ended(boolean commit, long nowMs) {
         return decided(commit ? Phase.PREPARE_COMMIT : Phase.PREPARE_ABORT, nextEpoch(), epoch, nowMs);
     }

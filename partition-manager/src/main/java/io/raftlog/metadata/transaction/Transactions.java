@@ -89,7 +89,7 @@ public final class Transactions {
         return PARTITION_BYTES * partitions.get();
     }
 
-    /** The share of one id in {@link #bytes}. */
+    /** The bytes that one id contributes to {@link #bytes}. */
     public static long bytesOf(String id) {
         return ID_OVERHEAD_BYTES + id.getBytes(StandardCharsets.UTF_8).length;
     }
@@ -164,8 +164,8 @@ public final class Transactions {
     }
 
     /**
-     * Aborts all open transactions and exhausts the epochs of all ids. So every producer is fenced, whatever its epoch,
-     * and its successor gets a new producer id.
+     * Aborts all open transactions and exhausts the epochs of all ids. This fences every producer, whatever its epoch.
+     * The next producer of each transactional id gets a new producer id.
      */
     public void fenceAll(long nowMs) {
         all().forEach(transaction -> put(transaction.exhausted(nowMs)));
@@ -212,7 +212,7 @@ public final class Transactions {
                                 begin.getNowMs()));
     }
 
-    /** Whether the request comes from a new producer, from the current epoch, or is the retry of an epoch bump. */
+    /** Whether the request comes from a new producer, carries the current epoch, or retries an epoch bump. */
     private static boolean mayBegin(BeginTransactions begin, short epoch, Transaction current) {
         return begin.getProducerId() == NO_PRODUCER
                 || (begin.getProducerId() == current.producerId() && epoch == current.epoch())
@@ -273,15 +273,16 @@ public final class Transactions {
         }
         Transaction ended = current;
         if (!retry) {
-            // An abort needs no open transaction, because the producer cannot know whether its first batch opened one.
+            // Only a commit requires an open transaction. A producer that aborts may not know whether its first batch
+            // has opened one.
             if (end.getCommit() && current.phase() != Phase.ONGOING) {
                 return invalidState(current, true);
             }
             ended = current.ended(end.getCommit(), end.getNowMs());
             put(ended);
         } else if (current.phase() != complete(end.getCommit())) {
-            // The request is a late duplicate, or the transaction has timed out. Kafka returns the same error since
-            // KAFKA-20785.
+            // The request looks like a retry but asks for the opposite outcome: it is a late duplicate, or the
+            // transaction has timed out. Kafka returns the same error since KAFKA-20785.
             return current.phase() == Phase.COMPLETE_COMMIT
                     ? invalidState(current, false)
                     : fenced(current, end.getProducerId(), epoch);

@@ -177,7 +177,7 @@ class FetchHandlerTest {
                 .isLessThan(500_000 + 401_000);
     }
 
-    /** The limit of 2 MiB is half a G1 region of a node's heap; see server-jvm.options. */
+    /** At 2 MiB, half a G1 region on a node, a buffer would be a humongous allocation; see server-jvm.options. */
     @Test
     void aPartitionReturnsLessThanTwoMebibytesAtATimeAndNoFetchWaitsForMore() {
         for (int batch = 0; batch < 4; batch++) {

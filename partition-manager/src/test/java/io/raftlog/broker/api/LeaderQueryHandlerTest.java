@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Queries of a node without a replica to the leader of a partition, over real connections. */
+/** Tests how a node without a replica of a partition queries the partition's leader, over real connections. */
 class LeaderQueryHandlerTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final int CALLER = 2;

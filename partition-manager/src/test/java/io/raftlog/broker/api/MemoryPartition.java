@@ -46,11 +46,11 @@ public final class MemoryPartition implements LocalPartition {
     public final List<Integer> appends = new ArrayList<>();
     /** The transactions that were ended. Their markers are recorded here and not written to the log. */
     public final List<TransactionEnd> ended = new ArrayList<>();
-    /** The number of reads, and the number of read results that have not been closed. */
+    /** The number of reads so far. */
     public final AtomicInteger reads = new AtomicInteger();
 
     public final AtomicInteger open = new AtomicInteger();
-    /** All records have epoch 7. */
+    /** The current leader epoch. Changing it does not affect the records, which all have epoch 7. */
     public int leaderEpoch = EPOCH;
 
     /** Producers whose transactions are open from offset 0 on. */

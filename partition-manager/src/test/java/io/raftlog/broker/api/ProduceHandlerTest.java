@@ -87,7 +87,7 @@ class ProduceHandlerTest {
         node.apply(Commands.alterTopic(
                 orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false, List.of()));
         ByteBuffer gap = EmptyBatch.spanning(0, 1_000_000, 0);
-        // An older node would treat this batch as corrupt, so the copy needs a higher cluster level.
+        // An older node would treat this empty batch as corrupt, so it is refused until the cluster level is raised.
         assertThat(MemoryNode.refusal(handler.copy(orders.partitionId(0), List.of(gap)))
                         .code())
                 .isEqualTo(ErrorCode.LEVEL_TOO_LOW);

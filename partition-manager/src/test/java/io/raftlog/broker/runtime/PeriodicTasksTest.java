@@ -56,7 +56,7 @@ class PeriodicTasksTest {
         assertThat(steps.offer(step, 1, TimeUnit.MINUTES)).isTrue();
     }
 
-    /** Performs a run, and returns the notices that all earlier runs have left. */
+    /** Runs the task once, and returns the notices that existed when that run began. */
     private List<StatusNotice> noticesBefore(Runnable step) throws InterruptedException {
         var notices = new CompletableFuture<List<StatusNotice>>();
         run(() -> {

@@ -20,7 +20,7 @@ class ReplicaStateLimitsTest {
             int[] counts = new int[1 + random.nextInt(10)];
 
             for (int attempt = 0; attempt < 10 * capacity; attempt++) {
-                // The first replicas start long before the last.
+                // Widen the choice gradually, so that the first replicas grow long before the last ones start.
                 int replica = random.nextInt(1 + attempt * counts.length / (5 * capacity)) % counts.length;
                 counts[replica] += counts[replica] < ReplicaStateLimits.fairLimit(counts, capacity) ? 1 : 0;
             }

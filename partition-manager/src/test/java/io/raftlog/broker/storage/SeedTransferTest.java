@@ -164,7 +164,7 @@ class SeedTransferTest {
         @Override
         public SeedChunk next() throws IOException {
             SeedChunk chunk = session.next();
-            // A file that is already complete still costs one chunk.
+            // Do not count empty chunks: the session sends one for each file that is already complete.
             if (chunk.bytes().hasRemaining() && --chunksLeft < 0) {
                 close();
                 throw new SeedUnavailableException("broken off");

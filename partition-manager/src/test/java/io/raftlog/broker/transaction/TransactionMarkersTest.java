@@ -99,7 +99,10 @@ class TransactionMarkersTest {
         assertThat(orphans.notices()).isEmpty();
     }
 
-    /** Completes transactions with these outcomes, and returns a recovered partition in which the first is open. */
+    /**
+     * Completes transactions with these outcomes, and returns a recovered partition in which the first transaction is
+     * still open.
+     */
     private MemoryPartition recoveredAfter(boolean... committed) {
         PartitionId id = log.createTopic("payments", 1);
         log.apply(TransactionChanges.begin("tx", 1_000, 7, -1, (short) -1, 0));

@@ -65,14 +65,15 @@ class KafkaTransactionOracleProperties {
         TransactionReply.Begun producer = known.get(known.size() - 1 - age);
         Transaction now = ours.find("t").orElseThrow();
         PartitionId partition = new PartitionId(TOPIC, random.nextInt(3));
-        // If the current transaction has not timed out, this command is a late duplicate for the previous transaction.
+        // Time out the current transaction if it is overdue. Otherwise send a late duplicate of the previous
+        // transaction's timeout.
         var timeOut =
                 TransactionChanges.timeOut("t", now.number() - (nowMs - now.startedAtMs() > TIMEOUT_MS ? 0 : 1), nowMs);
         return switch (random.nextInt(9)) {
             case 0 -> TransactionChanges.begin("t", TIMEOUT_MS, newId, -1, (short) -1, nowMs);
-            // Skip the cases that differ. While a transaction is open or ending, raftlog refuses a fenced producer at
-            // once, whereas Kafka makes it retry and aborts its successor's transaction. Kafka also fails if a timeout
-            // has exhausted the epochs.
+            // Skip the cases in which raftlog and Kafka differ. While a transaction is open or ending, raftlog refuses
+            // a fenced producer at once, whereas Kafka makes it retry and aborts its successor's transaction. Kafka
+            // also fails if a timeout has exhausted the epochs.
             case 1 ->
                 now.phase().ending()
                                 || now.phase() == Transaction.Phase.ONGOING

@@ -14,7 +14,9 @@ import java.util.UUID;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Compares the outcomes that an id remembers with a list of all its transactions. */
+/**
+ * Compares the outcomes that the metadata keeps for a transactional id with a model that lists all its transactions.
+ */
 class TransactionOutcomeProperties {
 
     private static final Set<PartitionId> PARTITIONS = Set.of(new PartitionId(new UUID(1, 0), 0));
@@ -68,7 +70,8 @@ class TransactionOutcomeProperties {
                         .isEqualTo(abortedSince ? Outcome.UNKNOWN : past.outcome());
             }
             if (past.producerId() == now.producerId()) {
-                // The previous producer may have used this number in lost entries.
+                // For another producer id the outcome is unknown: that producer may have used the same transaction
+                // number in lost Raft entries.
                 assertThat(now.outcomeOf(now.producerId() - 1, number)).isEqualTo(Outcome.UNKNOWN);
             }
             abortedSince |= past.outcome() == Outcome.ABORTED;

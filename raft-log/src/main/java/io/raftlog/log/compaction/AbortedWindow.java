@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * A sliding window of {@link AbortedRecords} over a limited number of transactions. Loading all aborted transactions of
- * a log would take ten times the heap of its transaction index.
+ * a log would take ten times as much heap as the log's transaction index.
  *
  * <p>Used by one thread at a time.
  */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 record CompactionRule(KeyOffsets keys, AbortedWindow aborted, long keysEnd, long nowMs, long deleteHorizonMs) {
     /**
-     * @param producers the producers whose transaction is open at this point of the log and still has records; this
+     * @param producers the producers that have an open transaction with retained records at this point of the log. This
      *     method updates the set for the next batch
      */
     RecordBatchFilter.Filtered applyTo(RecordBatch batch, Set<Long> producers) {

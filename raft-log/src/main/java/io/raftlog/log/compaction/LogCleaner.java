@@ -22,15 +22,15 @@ import java.util.concurrent.RejectedExecutionException;
  * horizon has passed. The remaining records keep their offsets, order and content.
  *
  * <p>A run reads uncompacted keys until the key table is full. It then rewrites the log up to that offset in ascending
- * order, merging small segments. The ascending order makes it safe to drop a tombstone, because the records that it
- * deletes have already been durably removed. Records without a key and undecodable batches are retained.
+ * order, merging small segments. The ascending order makes it safe to drop a tombstone, because the earlier records
+ * with its key have already been durably removed. Records without a key and undecodable batches are retained.
  *
  * <p>Confined to one thread.
  */
 public final class LogCleaner {
     /**
-     * Larger snappy batches are processed on a bulk thread. One snappy block can hold the whole batch, and expands up
-     * to 22 times.
+     * Snappy batches above this size are processed on a bulk thread, which has a larger heap budget. A whole batch can
+     * be one snappy block, which expands up to 22 times.
      */
     private static final int MAX_ORDINARY_SNAPPY_BYTES = 192 << 10;
 
@@ -50,8 +50,8 @@ public final class LogCleaner {
     /**
      * @param memoryBytes size of the key table, which needs 30 bytes per key
      * @param throttle called for each read and write
-     * @param bulk reads and rewrites large batches while the cleaner waits, so that these batches fit into the heap
-     *     share of the bulk threads
+     * @param bulk the executor that reads and rewrites large batches, because only its threads have the heap budget for
+     *     them. The cleaner waits for each result
      */
     public LogCleaner(int memoryBytes, IoThrottle throttle, Executor bulk) {
         this.keys = new KeyOffsets(memoryBytes);

@@ -83,7 +83,8 @@ final class SegmentCleaning {
                 replaced =
                         log.replace(group.stream().map(SealedSegment::segment).toList(), complete);
             } finally {
-                // A failed swap may have published the segment, and readers then need its file.
+                // Even a failed swap may have added the cleaned segment to the log. Its file must then be kept for
+                // readers.
                 replaced |= log.owns(complete);
             }
             if (!replaced) {
@@ -128,7 +129,7 @@ final class SegmentCleaning {
         }
     }
 
-    /** Returns the number of bytes that remain of the batch. */
+    /** Copies the retained part of the batch, and returns its size in bytes. */
     private int copy(RecordBatch batch, CleanedFile target) throws IOException {
         Filtered filtered = filter(batch, inTransaction);
         removedRecords += batch.count() - filtered.kept();

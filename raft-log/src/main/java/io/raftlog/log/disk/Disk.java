@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The file operations of a partition log. An interface, so that tests can use a disk that fails, or that loses unforced
+ * The file operations of a partition log. Tests implement this interface with disks that fail, or that lose unforced
  * writes in a crash.
  *
  * <p>Thread-safe.
@@ -36,10 +36,10 @@ public interface Disk {
     /** Names of the files in a directory, in no particular order. */
     List<String> list(Path directory) throws IOException;
 
-    /** Creates an empty file that must not exist. Durable with the next {@link #syncDirectory}. */
+    /** Creates an empty file. The file must not exist yet. Durable with the next {@link #syncDirectory}. */
     DiskFile create(Path file) throws IOException;
 
-    /** Opens a file that must exist, to read and write. */
+    /** Opens an existing file for reading and writing. */
     DiskFile open(Path file) throws IOException;
 
     /** Renames a file and replaces an existing one. Durable with the next {@link #syncDirectory}. */

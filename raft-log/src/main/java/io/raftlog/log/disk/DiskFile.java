@@ -32,7 +32,7 @@ public interface DiskFile extends Closeable {
     default void prefetch(long position, long count) throws IOException {}
 
     /**
-     * Sends a range of the file, which must exist.
+     * Sends a range of bytes. The range must lie within the file.
      *
      * @param target a non-blocking channel
      * @return the number of bytes sent

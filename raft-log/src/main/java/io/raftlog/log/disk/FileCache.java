@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the open files of sealed segments. Beyond its capacity it closes the least recently used file, and the next
- * read opens that file again. Pinned files, and those with an operation in progress, stay open and do not count.
+ * Limits how many files of sealed segments are open. Beyond its capacity, the cache closes the least recently used
+ * file, and the next read opens that file again. Pinned files, and those with an operation in progress, stay open and
+ * do not count against the capacity.
  *
  * <p>Thread-safe. The lock of a file is always taken before that of the cache.
  */
@@ -30,7 +31,7 @@ public final class FileCache {
     }
 
     /**
-     * Takes ownership of an open file. The result is pinned.
+     * Takes ownership of an open file. The returned file is pinned, so the cache does not close it.
      *
      * @param path where the file will be by the time it is unpinned
      */
@@ -105,7 +106,10 @@ public final class FileCache {
             evict();
         }
 
-        /** Opens the file if it was evicted, and makes it the most recently used. A failure is left to the next read. */
+        /**
+         * Opens the file if it was evicted, and makes it the most recently used. A failure is ignored here; the next
+         * read reports it.
+         */
         public void reopen() {
             try {
                 run(open -> 0);
@@ -190,7 +194,10 @@ public final class FileCache {
             return open;
         }
 
-        /** Returns whether the file has become idle. Reads of a pinned file never take the lock of the cache. */
+        /**
+         * Ends an operation on the file, and returns whether the file has become idle. Reads of a pinned file never
+         * take the lock of the cache.
+         */
         private synchronized boolean release() {
             operations--;
             if (isIdle()) {

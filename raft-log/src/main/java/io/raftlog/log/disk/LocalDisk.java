@@ -90,7 +90,8 @@ public final class LocalDisk implements Disk {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        // Unlike a FileChannel, this channel is not closed by an interrupt, which could hide a failed sync.
+        // Use an AsynchronousFileChannel, because an interrupt closes a FileChannel and could thereby hide a failed
+        // sync.
         try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }

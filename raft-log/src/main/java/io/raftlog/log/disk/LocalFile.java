@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A file of the local file system.
  *
- * <p>An interrupt closes a {@code FileChannel} for all threads that share it, and can hide a failed force. An {@code
- * AsynchronousFileChannel} has neither problem. With an executor that runs its tasks in the calling thread it does
- * plain positional reads and writes.
+ * <p>An interrupt closes a {@code FileChannel} for all threads that share it, and can hide a failed force. An
+ * {@code AsynchronousFileChannel} has neither problem. Its executor here runs each task in the calling thread, so the
+ * channel does plain, synchronous reads and writes.
  *
  * <p>Data is copied through pooled direct buffers: the JDK would otherwise keep one direct buffer for each thread, as
- * large as its largest write. The pooled buffers also gather many small buffers into one write.
+ * large as that thread's largest write. The pooled buffers also gather many small buffers into one write.
  */
 final class LocalFile implements DiskFile {
     private static final ExecutorService CALLER = new CallingThread();

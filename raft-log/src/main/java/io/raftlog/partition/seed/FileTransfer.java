@@ -26,9 +26,8 @@ final class FileTransfer {
     }
 
     /**
-     * Checks the next chunk; after this returns, its bytes may be written at its position. The first chunk may begin at
-     * 0 although part of the file was received earlier. That means the source's file differs, so the earlier bytes are
-     * discarded.
+     * Checks the next chunk; after this returns, its bytes may be written at its position. The first chunk begins at 0
+     * if the part of the file that was received earlier differs from the source's file. That part is then discarded.
      */
     void accept(SeedChunk chunk) throws SeedRejectedException {
         if (complete) {

@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * Prevents Raft log entries from being purged while another node downloads the seed that precedes them. Otherwise the
+ * While another node downloads a seed, prevents the Raft log entries after that seed from being purged. Otherwise the
  * receiver could not catch up from the Raft log afterwards, and would need another seed. A hold expires a minute after
  * its last use, so that a dead receiver cannot block purging.
  *

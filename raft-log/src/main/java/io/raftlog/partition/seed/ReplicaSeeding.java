@@ -37,14 +37,15 @@ public final class ReplicaSeeding implements Closeable {
     private @Nullable String lastFailure;
     /** The number of consecutive failed attempts. */
     private int failures;
-    /** Whether an attempt may be writing files. */
+    /** Whether a download attempt may currently be writing files. */
     private boolean active;
 
     private boolean closed;
 
     /**
      * @param replica directory of the replica's files
-     * @param executor runs attempts, which block; its size limits how many replicas are seeded at a time
+     * @param executor runs the blocking download attempts; its thread count limits how many replicas are seeded at a
+     *     time
      */
     public ReplicaSeeding(
             UUID groupId, Path replica, SeedSource source, SeedSpace space, Executor executor, SeedCheck check) {
@@ -57,8 +58,9 @@ public final class ReplicaSeeding implements Closeable {
     }
 
     /**
-     * Requests a seed and returns its last entry once it is complete. Call this method repeatedly while the replica
-     * needs a seed: the download starts and retries in the background, and is abandoned when the calls stop.
+     * Requests a seed, and returns the seed's last Raft entry once the download is complete. Call this method
+     * repeatedly while the replica needs a seed: the download starts and retries in the background, and is abandoned
+     * when the calls stop.
      *
      * @param nodeIds nodes to download from, at least one. After a failure the next one is tried, because a node's
      *     files may be damaged. If the list changes, an attempt in progress continues: any node is a valid source,
@@ -116,8 +118,8 @@ public final class ReplicaSeeding implements Closeable {
     }
 
     /**
-     * Marks the attempt as writing, or throws if {@link #close} was called while the session was being opened. After a
-     * close, the directory may belong to a new replica.
+     * Records that the download attempt begins to write files. Throws if {@link #close} was called while the session
+     * was being opened. After a close, the directory may belong to a new replica.
      */
     private synchronized void beginWriting(SeedSource.Session opened) throws SeedUnavailableException {
         if (closed) {
@@ -166,7 +168,10 @@ public final class ReplicaSeeding implements Closeable {
         state.installed();
     }
 
-    /** Deletes the received files, for example after reading them from {@link #incoming}. No attempt may be running. */
+    /**
+     * Deletes the received files, for example after reading them from {@link #incoming}. Must not be called during a
+     * download attempt.
+     */
     public synchronized void discard() throws IOException {
         installation.discardIncoming();
         state.installed();

@@ -10,7 +10,7 @@ import java.util.List;
 public interface SeedContent extends Closeable {
     SeedManifest manifest();
 
-    /** Reads from the file at this index of the manifest until {@code target} is full. */
+    /** Fills {@code target} from one of the seed's files. {@code index} selects the file in the manifest. */
     void read(int index, ByteBuffer target, long position) throws IOException;
 
     @Override

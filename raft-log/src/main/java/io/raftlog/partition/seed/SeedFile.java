@@ -3,8 +3,8 @@ package io.raftlog.partition.seed;
 import java.util.regex.Pattern;
 
 /**
- * A file of a seed: the checkpoint, or a segment up to the checkpoint's offset. It is received from another node, so
- * name and size are validated.
+ * A file of a seed: the checkpoint, or a segment up to the checkpoint's offset. The name and size come from another
+ * node, so they are validated.
  *
  * <p>Immutable.
  */
@@ -13,7 +13,10 @@ public record SeedFile(String name, long sizeBytes) {
     public static final String CHECKPOINT = "checkpoint";
 
     private static final Pattern LOG = Pattern.compile("[0-9]{20}\\.log");
-    /** The limit for a segment, and also for the checkpoint, which grows with the number of producers. */
+    /**
+     * The maximum size of a segment file. It also applies to the checkpoint file, which grows with the number of
+     * producers.
+     */
     private static final long MAX_BYTES = Integer.MAX_VALUE;
 
     public SeedFile {

@@ -4,7 +4,7 @@ import io.raftlog.raft.EntryPosition;
 import java.util.List;
 
 /**
- * The list of files that a source sends.
+ * The list of a seed's files, which the source node sends.
  *
  * <p>Immutable.
  *
@@ -28,7 +28,8 @@ public record SeedManifest(EntryPosition position, long endOffset, List<SeedFile
                             + (files.isEmpty() ? "" : " beginning with " + files.get(0)));
         }
         for (int i = 1; i < files.size(); i++) {
-            // Names have equal length, so their order is the order of the offsets. This also excludes duplicates.
+            // Segment names have equal length, so they sort by offset. Requiring a strictly ascending order also
+            // excludes duplicates.
             if (files.get(i).isCheckpoint()
                     || (i > 1 && files.get(i).name().compareTo(files.get(i - 1).name()) <= 0)) {
                 throw new IllegalArgumentException(files.get(i) + " is listed after " + files.get(i - 1));

@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /**
  * A file that marks a directory as a complete, durable seed and records the seed's last Raft entry. The file is kept
- * after the installation, so that recovery knows that the replica's Raft log need not contain that entry.
+ * after the installation. It tells recovery that this entry may be missing from the replica's Raft log.
  *
  * <p>Its content is the entry's term, 8 bytes, and index, 8 bytes.
  */

@@ -5,8 +5,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one replica's seeding, which decides what to do on each request for the seed. Requests are repeated, and
- * the leader and the required entry may differ each time. The caller supplies the current time.
+ * Decides what to do each time a replica requests its seed. The replica repeats the request until the seed is ready,
+ * and may name a different leader or required entry each time. The caller supplies the current time.
  *
  * <p>Not thread-safe.
  */

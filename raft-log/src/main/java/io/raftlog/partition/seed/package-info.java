@@ -8,8 +8,8 @@
  *     └ SeedReader: chunks with CRCs     ──►        └ SeedDownload ─► UUID.seed/ ─ SeedInstallation ─► UUID/
  * </pre>
  *
- * <p>The files are as of a checkpoint and never change, so they are sent as they are. Received files survive a restart
- * of either side; those that differ from the source are downloaded again.
+ * <p>The offered files are a snapshot as of a checkpoint and never change, so they are sent byte for byte. Received
+ * files survive a restart of either side; those that differ from the source are downloaded again.
  */
 @NullMarked
 package io.raftlog.partition.seed;

@@ -72,8 +72,8 @@ public final class Checkpointer implements AutoCloseable {
     }
 
     /**
-     * Stops scheduling checks. Does not interrupt the thread, because Ratis closes a group if the calling thread is
-     * interrupted.
+     * Stops scheduling checks. Does not interrupt the checkpoint thread, because Ratis closes a group if a thread is
+     * interrupted during a call to that group.
      */
     @Override
     public void close() {

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes the checkpoints of one group on this node, and purges its Raft log. The order is always: make the checkpoint
- * durable, purge the Raft log up to it, make that durable, then notify the state machine, which may delete the entries'
- * data.
+ * Takes the checkpoints of one group on this node, and purges its Raft log. The checkpoint is always made durable
+ * before the Raft log is purged up to it. Only when the purge is durable too is the state machine notified, so that it
+ * may delete the entries' data.
  *
  * <p>If a checkpoint cannot be written, the previous checkpoint and all later Raft entries are kept.
  *
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class GroupCheckpoints {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCheckpoints.class);
-    /** Maximum number of purge attempts per interval while the state machine waits for a purge. */
+    /** Maximum number of purge attempts per checkpoint interval while the state machine waits for a purge. */
     private static final int MAX_PURGE_ATTEMPTS = 10;
 
     private final ReplicatedStateMachine machine;
@@ -44,7 +44,10 @@ public final class GroupCheckpoints {
 
     private volatile TermIndex last = TermIndex.INITIAL_VALUE;
     private long lastAttemptNanos;
-    /** The delay between checkpoints while the state machine waits for a purge; it doubles if nothing is purged. */
+    /**
+     * The delay between checkpoints while the state machine waits for a purge; it doubles after each attempt that
+     * purges nothing.
+     */
     private long retryNanos;
 
     private volatile boolean notified;
@@ -116,7 +119,8 @@ public final class GroupCheckpoints {
         if (!group.isRunning()) {
             return;
         }
-        // The metadata group is exempt: there is only one, and its checkpoints are large.
+        // The memory limits apply only to partitions. There is only one metadata group, and its checkpoints are too
+        // large to take more often.
         boolean bounded = machine instanceof LogBackedStateMachine;
         if (bounded) {
             memory.count(last.getIndex() + 1 - firstIndex + entriesSinceCheckpoint.get());

@@ -13,8 +13,8 @@ final class PurgePlan {
     record Segment(long first, long last, long bytes) {}
 
     /**
-     * The maximum number of files retained for lagging members. The byte limit alone is not enough, because each trim
-     * of a topic starts a new file, however small the previous file is.
+     * The maximum number of files retained for lagging members. The byte limit alone is not enough, because files can
+     * be tiny: each advance of the log start offset starts a new file.
      */
     static final int MAX_LAG_FILES = 1_024;
 
@@ -23,8 +23,8 @@ final class PurgePlan {
     /**
      * @param closed the closed files, oldest first
      * @param checkpoint the last entry included in the durable checkpoint; later entries are never purged
-     * @param neededFrom the first entry that a member may still need, to be sent or for Raft's consistency check.
-     *     Entries from this index on are retained up to a total size of {@code lagBytes}, in at most
+     * @param neededFrom the first entry that may still be needed, either to send it to a member or for Raft's
+     *     consistency check. Entries from this index on are retained up to a total size of {@code lagBytes}, in at most
      *     {@link #MAX_LAG_FILES} files
      * @param lagBytes the maximum number of bytes retained for lagging members
      * @return last entry to purge, inclusive; empty if there is none

@@ -9,7 +9,7 @@ import io.raftlog.budget.NodeBudgets;
  *
  * <ul>
  *   <li>Above half of the capacity, files are closed and checkpoints are taken after fewer entries.
- *   <li>Above the capacity, each log keeps only an equal share for lagging members, who then need a seed sooner.
+ *   <li>Above the capacity, each log keeps fewer entries for lagging members, which then need a seed sooner.
  * </ul>
  *
  * <p>Thread-safe; only the checkpoint thread calls {@link #count} and {@link #update}.
@@ -20,7 +20,10 @@ public final class RaftLogMemory {
 
     private static final long ENTRY_BYTES_ON_DISK = 128;
 
-    /** Limits the overhead of rolling: a new file and its checkpoint take about as many fsyncs as four entries. */
+    /**
+     * This minimum keeps the overhead of rolling small. Starting a new file and taking a checkpoint need about as many
+     * fsyncs as four entries.
+     */
     static final long MIN_ENTRIES_PER_FILE = 32;
 
     /**
@@ -46,13 +49,14 @@ public final class RaftLogMemory {
         countedLogs++;
     }
 
-    /** Sets the limits from the logs that were counted since the last call. */
+    /** Recomputes the limits from the log sizes that were passed to {@link #count} since the last update. */
     void update() {
         long idleBytes = countedLogs * NodeBudgets.IDLE_REPLICA_BYTES;
         long capacity = Math.max(0, heapBytes - idleBytes) / ENTRY_BYTES;
         long equalShare = capacity / Math.max(1, countedLogs);
         // Idle logs do not shrink, and may already hold half of the capacity. The other half is for busy logs, which
-        // have up to two files each. So a file gets a quarter of an equal share.
+        // have up to two files each. So one file may hold a quarter of the capacity per log (a half, divided by two
+        // files).
         maxEntriesPerFile =
                 countedEntries > capacity / 2 ? Math.max(MIN_ENTRIES_PER_FILE, equalShare / 4) : Long.MAX_VALUE;
         maxLagBytes = countedEntries > capacity
@@ -63,7 +67,7 @@ public final class RaftLogMemory {
         countedLogs = 0;
     }
 
-    /** The estimated heap of all replicas and their Raft logs. */
+    /** The estimated heap bytes that all replicas and their Raft logs use. */
     public long usedBytes() {
         return usedBytes;
     }

@@ -32,7 +32,10 @@ final class RaftLogPurge {
     private final RatisGroup group;
     private final RaftLogFiles files;
     private final RaftLogPolicy policy;
-    /** The last index in a closed file whose data was already due for deletion at {@link #obsoleteSinceNanos}. */
+    /**
+     * The data of all entries up to this index was already due for deletion at {@link #obsoleteSinceNanos}. The index
+     * is the end of a closed file.
+     */
     private long obsoleteThrough = NONE;
 
     private long obsoleteSinceNanos;
@@ -64,8 +67,8 @@ final class RaftLogPurge {
         if (upTo.isEmpty()) {
             return false;
         }
-        // A purged entry may hold the group's configuration. Ratis has copied the configuration to a file, but does not
-        // sync the rename of that file.
+        // A purged entry may hold the group's configuration. Ratis has copied the configuration to a file, but that
+        // copy is durable only after the directory is synced.
         files.sync();
         try {
             log.purge(upTo.getAsLong()).get(PURGE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -103,8 +106,8 @@ final class RaftLogPurge {
     }
 
     /**
-     * The last entry that is no longer kept for lagging members, because its data has been due for deletion for a whole
-     * checkpoint interval. The interval gives slow members time to fetch the entry.
+     * Returns the index up to which entries may be purged even if a lagging member needs them. Their data has been due
+     * for deletion for a whole checkpoint interval, which gave slow members time to catch up.
      */
     private long abandonedThrough(List<PurgePlan.Segment> closed, long purgeable, RaftLog log, long nowNanos) {
         long obsolete = machine.awaitsPurge() ? obsoleteThrough(closed, purgeable, log) : NONE;

@@ -43,8 +43,8 @@ public record ElectionTrigger(RaftServer server) {
     }
 
     /**
-     * Returns the positions of all open groups with a non-empty Raft log. The failure detector calls this forty times a
-     * second.
+     * Returns the positions of all open groups with a non-empty Raft log. Must be cheap, because the failure detector
+     * calls it forty times a second.
      */
     public List<ReplicaPosition> positions() {
         List<ReplicaPosition> positions = new ArrayList<>();

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Schedules elections in leaderless groups, and limits their concurrency.
  *
  * <p>When a node starts with few groups, Ratis tries one quick election in each. If that fails, because of a split vote
- * or a voter that was not ready, Ratis waits for the full election timeout, although there is no leader whose failure
- * must be detected. This class retries sooner, with a randomized backoff that avoids split votes (Raft §5.2). The
- * backoff grows with each attempt, because elections may be slow or a majority may be down.
+ * or a voter that was not ready, Ratis waits for the full election timeout. That wait is needless, because there is no
+ * leader whose failure must be detected. This class retries sooner, with a randomized backoff that avoids split votes
+ * (Raft §5.2). The backoff grows with each attempt, because elections may be slow or a majority may be down.
  *
  * <p>After a restart of the whole cluster, every group is leaderless. A thousand concurrent elections would all time
  * out and be retried forever, hence the concurrency limit.
@@ -30,8 +30,8 @@ public final class LeaderlessElections {
     /** Limits how often the backoff doubles, so the largest backoff is 3 to 8 s. */
     private static final int MAX_DOUBLINGS = 4;
     /**
-     * The maximum number of concurrent elections per node. It is low enough for them to finish before their timeout
-     * even if three nodes share two cores.
+     * The maximum number of concurrent elections per node. This many elections finish within the election timeout even
+     * if three nodes share two cores.
      */
     public static final int MAX_CONCURRENT_ELECTIONS = 16;
     /**
@@ -43,7 +43,7 @@ public final class LeaderlessElections {
     private static final long START_DELAY_MS = 500;
     /**
      * The delay before the intended leader of a new group starts an election, so that the other members can open the
-     * group. They wait at least 200 ms longer before they start an election themselves.
+     * group. The other members do not start an election until at least 200 ms later.
      */
     private static final long CREATION_DELAY_MS = 100;
 
@@ -71,7 +71,7 @@ public final class LeaderlessElections {
             yields = false;
         }
 
-        /** Records an attempt, which counts as failed until a leader is known. */
+        /** Records that an election was started. The attempt counts as failed until a leader is known. */
         void failed(long nextBackoffMs, double nextTieBreaker) {
             tries++;
             backoffMs = nextBackoffMs;
@@ -97,8 +97,8 @@ public final class LeaderlessElections {
     }
 
     /**
-     * Makes this node start the first election of a new group, because it is the intended leader: any other winner
-     * would have to transfer leadership to it. The group must already be open on this node.
+     * Makes this node start the first election of a new group, because this node is the intended leader. Any other
+     * winner would have to transfer leadership afterwards. The group must already be open on this node.
      */
     void leadFirst(UUID group, int members) {
         Attempts attempt = new Attempts();
@@ -153,7 +153,10 @@ public final class LeaderlessElections {
         return new Decision(start, postpone);
     }
 
-    /** Orders groups by their number of attempts, so that groups without a majority do not starve the others. */
+    /**
+     * Puts the groups with the fewest election attempts first, so that groups without a majority do not starve the
+     * others.
+     */
     private List<GroupLeadership> byPriority(List<GroupLeadership> groups) {
         return groups.stream()
                 .filter(group -> group.state() == GroupLeadership.State.LEADERLESS)

@@ -16,9 +16,10 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Records an entry that is committed and on this replica's disk, as a lower bound of its Raft log. A replica commits
- * only entries that it has flushed, and they are never truncated, so the mark only increases. A stale value is
- * therefore still valid and writes need no fsync. The mark is forced only to keep it recent after a power failure.
+ * A file that names an entry which is committed and on this replica's disk. After a restart, the Raft log must reach at
+ * least that entry. A replica commits only entries that it has flushed, and never truncates them, so the mark only
+ * increases. A stale mark is therefore still valid, and writes need no fsync. The mark is forced only so that a power
+ * failure leaves a recent value.
  *
  * <p>Two slots, 512 bytes apart, are written in turn, so that a torn write leaves the previous value:
  *
@@ -50,7 +51,7 @@ public final class DurableMark implements AutoCloseable {
 
     private long sequence;
     private boolean closed;
-    /** Sequence of the last slot that is known to be durable. Guarded by {@link #forceLock}. */
+    /** The sequence number of the last write that is known to be durable. Guarded by {@link #forceLock}. */
     private long forcedThrough;
 
     private record Slot(long sequence, EntryPosition entry) {}

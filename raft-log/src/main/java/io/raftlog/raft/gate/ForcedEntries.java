@@ -30,10 +30,11 @@ final class ForcedEntries {
     private ForcedEntries() {}
 
     /**
-     * Plans the steps for an intact log. Entries are appended only if the log has none of this term.
+     * Plans the file changes that append the entries to an intact log. If the log already has an entry of {@code term},
+     * nothing is appended.
      *
      * @param checkpoint the last entry of the state machine's checkpoint
-     * @param entries without term and index; the last one is a configuration
+     * @param entries the entries to append, still without term and index; the last one is a configuration
      */
     static List<RepairStep> plan(
             Disk disk, RaftLogScan scan, EntryPosition checkpoint, long term, List<LogEntryProto> entries)
@@ -54,8 +55,8 @@ final class ForcedEntries {
                     .resolve(SegmentName.closed(last.index() + 1, end).fileName());
             steps.add(new Replace(file, segment(entries, term, last.index() + 1)));
         }
-        // Overwrite the membership file too. Ratis uses the configuration with the highest index, and the file of a
-        // joining replica may hold one whose index is beyond the end of its log.
+        // Overwrite the membership file too. On a joining replica, that file may hold a configuration with an index
+        // beyond the end of the log. Ratis would prefer it to the new one, because the highest index wins.
         LogEntryProto members = at(entries.get(entries.size() - 1), term, end);
         steps.add(new Replace(VoteFiles.members(scan.directory()), members.toByteString()));
         return steps;

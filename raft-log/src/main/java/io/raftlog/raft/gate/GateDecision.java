@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides whether a replica may be opened. Its Raft log and checkpoint must contain every entry that the durable mark,
- * the clean-shutdown file or the cluster's metadata shows it to have held.
+ * Decides whether a replica may be opened. The durable mark, the clean-shutdown file and the cluster's metadata show
+ * which entries the replica once held. Its Raft log and checkpoint must still contain all of those entries.
  *
  * <p>Immutable. Does no I/O.
  */
@@ -31,7 +31,7 @@ final class GateDecision {
     /**
      * An entry that the log must have.
      *
-     * @param by the source of the claim, for messages: the durable mark or the clean shutdown
+     * @param by what requires the entry, as named in messages: the durable mark or the clean shutdown
      */
     private record Claim(String by, EntryPosition entry) {}
 
@@ -149,8 +149,8 @@ final class GateDecision {
     }
 
     /**
-     * Checks whether damage to the log could be data loss. Damage after the last known durable entry is a harmless torn
-     * write, but that entry is known only if the durable mark is readable.
+     * Checks whether damage to the log could be data loss. Damage after the durable mark's entry is a harmless torn
+     * write. Without a readable mark, a torn write cannot be told from data loss.
      */
     private Optional<String> ambiguousDamage() {
         if (scan.damage().isEmpty() || superseded()) {

@@ -6,7 +6,7 @@ import io.raftlog.raft.workaround.VoteBackupContent;
 import java.util.Optional;
 
 /**
- * The evidence, from outside the Raft log, of what the log must at least contain.
+ * What other files and the cluster's metadata say that a Raft log must contain.
  *
  * <p>Immutable.
  *

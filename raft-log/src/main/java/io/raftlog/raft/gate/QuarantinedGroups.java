@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Manages the quarantined Raft logs. Ratis opens every subdirectory of its storage directory whose name is a group
- * id, so these logs are moved one level down, each with a file that gives the reason.
+ * Manages the quarantined Raft logs. Ratis opens every subdirectory of its storage directory whose name is a group id,
+ * so quarantined logs are moved one level down, where Ratis does not look. Each gets a file with the reason.
  *
  * <pre>
  * raft/UUID/               a group's Raft log

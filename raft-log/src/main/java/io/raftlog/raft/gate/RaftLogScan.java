@@ -60,7 +60,7 @@ record RaftLogScan(
         return last.isNone() ? first() - 1 : last.index();
     }
 
-    /** Whether there is a valid entry with this index but another term. */
+    /** Whether the log has a valid entry with the same index as {@code entry}, but a different term. */
     boolean contradicts(EntryPosition entry) {
         return entry.index() >= first() && entry.index() <= last.index() && termAt(entry.index()) != entry.term();
     }
@@ -69,10 +69,7 @@ record RaftLogScan(
         return terms.floorEntry(index).getValue();
     }
 
-    /**
-     * Returns the segments that Ratis had closed, but that still have an in-progress name because a crash lost the
-     * rename.
-     */
+    /** Returns the closed segments that still have an in-progress name, because a crash lost Ratis' rename. */
     List<SegmentScan> misnamed() {
         return segments.stream()
                 .limit(Math.max(0, segments.size() - 1))

@@ -45,7 +45,7 @@ final class RaftLogScanner {
 
     /**
      * @param groupDirectory the directory named after the group's id; it need not exist
-     * @param checkpoint the last entry of the checkpoint, up to which the Raft log may lack entries; {@code NONE} if
+     * @param checkpoint the last entry of the checkpoint. The Raft log may lack entries up to this one; {@code NONE} if
      *     the log must have all entries
      */
     static RaftLogScan scan(Path groupDirectory, EntryPosition checkpoint, EntryCheck check) throws IOException {
@@ -120,8 +120,8 @@ final class RaftLogScanner {
     }
 
     /**
-     * Treats the segments scanned so far as purged. Ratis purges from newest to oldest, so an interrupted purge leaves
-     * old segments followed by a gap.
+     * Treats the segments scanned so far as leftovers of a purge. Ratis purges from newest to oldest, so an interrupted
+     * purge leaves old segments followed by a gap.
      */
     private void forgetPurged() {
         segments.forEach(segment -> purged.add(segment.file()));

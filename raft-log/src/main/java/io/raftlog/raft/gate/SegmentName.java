@@ -19,8 +19,8 @@ record SegmentName(long first, OptionalLong last) implements Comparable<SegmentN
     private static final Pattern OPEN = Pattern.compile("log_inprogress_(\\d{1,18})");
 
     /**
-     * An open segment sorts before a closed one with the same first entry: Ratis has closed it, but not deleted the
-     * open file yet.
+     * An open segment sorts before a closed one with the same first entry. Both files exist if Ratis has closed the
+     * segment, but has not deleted the open file yet.
      */
     private static final Comparator<SegmentName> ORDER =
             Comparator.comparingLong(SegmentName::first).thenComparingLong(name -> name.last.orElse(-1));

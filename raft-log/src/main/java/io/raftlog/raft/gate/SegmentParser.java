@@ -15,7 +15,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
 
 /**
  * Parses a segment file entry by entry, up to the first damage. The parser is at least as strict as Ratis, so Ratis can
- * open any segment that it accepts.
+ * open any segment that this parser accepts.
  *
  * <p>Confined to one thread.
  */

@@ -107,7 +107,7 @@ public final class StartGate implements AutoCloseable {
      *
      * @param restored the state that the state machine has restored from its own files
      * @param files the state machine's files. If there are none, the durable mark is stored in the Raft log's
-     *     directory, and so cannot detect the loss of that directory
+     *     directory. The loss of that whole directory then cannot be detected by the mark
      * @return the mark that the opened group must advance and close; empty if the group must not be opened
      */
     public Optional<DurableMark> admit(
@@ -240,8 +240,8 @@ public final class StartGate implements AutoCloseable {
     }
 
     /**
-     * Deletes the Raft log of a group that is not open, if there is one. The directory is renamed first, because the
-     * rest of an interrupted deletion would look like a replica that has lost entries.
+     * Deletes the Raft log of a group that is not open, if there is one. The directory is renamed first, because a
+     * partly deleted directory would look like a replica that has lost entries.
      */
     public void discard(UUID groupId) throws IOException {
         Path deleted = raftDirectory.resolve(groupId + DELETED_SUFFIX);

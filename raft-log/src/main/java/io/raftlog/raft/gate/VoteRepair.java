@@ -13,23 +13,24 @@ import java.util.Optional;
 /**
  * Plans how to restore Ratis' vote and membership files from their backup, if either file is corrupt or missing.
  *
- * <p>Restoring a vote is safe because every vote is backed up before it is sent. If entries have a later term than the
- * backup, this replica has sent no vote in that term, and continues in that term without a vote. The replica may forget
- * a term that it only learned from another node, but Raft's safety depends on votes and entries alone. Restoring the
- * members is safe too: the configuration that Ratis has written to its file is in the backup, and later configurations
- * are in the Raft log, which Ratis reads afterwards.
+ * <p>Restoring a vote is safe because every vote is backed up before it is sent. So if the log has a later term than
+ * the backup, the replica has sent no vote in that term. It continues in that term without a vote. The replica may
+ * forget a term that it only learned from another node, but Raft's safety depends on votes and entries alone. Restoring
+ * the members is safe too. The backup has the configuration from Ratis' membership file, and Ratis reads any later
+ * configurations from the Raft log.
  *
  * <p>Without a valid backup even an undamaged vote cannot be trusted, because Ratis may write two different votes in a
  * term. The replica then continues in the next term, in which it has not voted.
  *
- * <p>A vote file with an older term than the backup is not repaired: the newer vote had been durable in that file, so
- * the whole disk may have been reset to an older state.
+ * <p>A vote file with an older term than the backup is not repaired. A vote is durable in that file before it is backed
+ * up, so an older file suggests that the disk was rolled back.
  *
  * <p>Immutable. Does no I/O.
  *
  * @param problem why the files cannot be repaired or trusted
  * @param vote the vote restored from the backup; empty if none is restored
- * @param restoresFile whether a damaged or missing file is restored, which explains a change since the clean shutdown
+ * @param restoresFile whether a damaged or missing file is restored. If so, the files are expected to differ from those
+ *     at the clean shutdown
  * @param steps the repairs
  * @param what descriptions of the repairs, for the node's log
  */

@@ -33,7 +33,7 @@ final class AdminRequests {
     }
 
     RaftClientReply add(RaftGroup group) throws IOException {
-        // Never format the storage, because existing files hold this replica's votes.
+        // Do not let Ratis format (erase) the group's directory, because existing files hold this replica's votes.
         return server.groupManagement(GroupManagementRequest.newAdd(
                 clientId, server.getId(), callIds.incrementAndGet(), group, /* format= */ false));
     }

@@ -9,9 +9,9 @@ import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys;
 
 /**
- * Checks size limits that depend on each other: a command with its data must fit into an entry, an entry into a request
- * to a follower, and that request into a frame. If one limit were too small, the leader could append an entry that it
- * can never replicate. The limits are checked before anything is opened.
+ * Checks size limits that depend on each other. A command with its data must fit into an entry. An entry must fit into
+ * a request to a follower, and that request must fit into a frame. If one limit were too small, the leader could append
+ * an entry that it can never replicate. The limits are checked before anything is opened.
  */
 final class EntrySizes {
     /** Room for the header of a request with entries, and a few bytes for each entry. */

@@ -21,8 +21,8 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the start gate for each group. A group's state machine is created before Ratis needs it, because the Raft log is
- * checked against its files.
+ * Runs the start gate for each group. A group's state machine is created before Ratis needs it, because the gate checks
+ * the Raft log against the state machine's files.
  *
  * <p>Thread-safe.
  */
@@ -117,7 +117,7 @@ final class GatedGroups implements AutoCloseable {
         return admitted;
     }
 
-    /** Closes the state machine of an admitted group if it was not taken. */
+    /** Closes the state machine of an admitted group, unless {@link #take} has handed it over. */
     void abandon(UUID groupId) throws IOException {
         Admitted admitted = waiting.remove(groupId);
         if (admitted != null) {
@@ -126,7 +126,10 @@ final class GatedGroups implements AutoCloseable {
         }
     }
 
-    /** Appends entries to the Raft log of a group that was admitted and not taken, and closes its state machine. */
+    /**
+     * Appends entries to the Raft log of an admitted group, and closes its state machine. {@link #take} must not have
+     * been called for the group.
+     */
     synchronized void append(UUID groupId, long term, List<LogEntryProto> entries) throws IOException {
         EntryPosition checkpoint = restoredOf(
                         Objects.requireNonNull(waiting.get(groupId)).machine())

@@ -73,8 +73,8 @@ final class GroupLifecycle {
             return;
         }
         if (isHosted(groupId)) {
-            // Ratis still hosts the replica, but it has no configuration or closed itself after being removed. Reopen
-            // it, keeping its votes.
+            // Ratis still hosts the replica, but the replica is unusable: it has no configuration, or it closed itself
+            // after being removed. Reopen it, keeping its votes.
             close(groupId, closes::expect);
             closes.cancelExpectation(groupId);
         }
@@ -144,7 +144,8 @@ final class GroupLifecycle {
             paused.drain(group, bounded.timeout());
             expect.accept(groupId);
             closing.add(groupId);
-            // The closing thread has a pause of its own, because it may outlast this call.
+            // Pause the group's RPCs a second time, for the closing thread. That thread may outlast this call, and ends
+            // its own pause when it is done.
             paused.pause(group);
             if (bounded.of("group " + groupId, () -> closeDrained(group)).isEmpty()) {
                 throw new IOException("group " + groupId + " did not close within "
@@ -155,7 +156,10 @@ final class GroupLifecycle {
         }
     }
 
-    /** Runs on a thread of its own, which continues after a timeout. */
+    /**
+     * Closes a group that has no RPCs in flight. Runs on a separate thread, which continues even if the caller times
+     * out.
+     */
     private RaftGroupId closeDrained(RaftGroupId group) throws IOException, ReflectiveOperationException {
         try {
             RaftServer.Division replica = server.getDivision(group);
@@ -174,7 +178,10 @@ final class GroupLifecycle {
         }
     }
 
-    /** A replica whose close has timed out may still write to its directory, so no other replica may use it. */
+    /**
+     * A replica whose close has timed out may still write to its directory, so no other replica may use that directory
+     * yet.
+     */
     private void requireNotClosing(UUID groupId) throws IOException {
         if (closing.contains(groupId)) {
             throw new IOException("the previous replica of group " + groupId
@@ -197,8 +204,8 @@ final class GroupLifecycle {
     }
 
     /**
-     * Closes the server and all groups. Giving up after a timeout is safe, because acknowledged entries are already on
-     * disk.
+     * Closes the server and all groups. Stops waiting after a timeout, which is safe because acknowledged entries are
+     * already on disk.
      *
      * @return index of the last entry on disk of each open group; empty if not all closed in time
      */

@@ -47,8 +47,9 @@ public final class GroupRecovery {
     public Optional<ReplicaState> state(UUID groupId) {
         try {
             RaftServer.Division division = server.getDivision(RaftGroupId.valueOf(groupId));
-            // A replica that is opening or closing has no position, and must not be mistaken for an empty one. This
-            // call throws while the replica is opening, and the isAlive check below detects that it is closing.
+            // A replica that is opening or closing has no position, and must not be mistaken for an empty one.
+            // getRaftLog() is called only because it throws while the replica is opening. The isAlive check below
+            // detects a closing replica.
             division.getRaftLog();
             var state = new ReplicaState(
                     division.getInfo().getCurrentTerm(),
@@ -92,7 +93,8 @@ public final class GroupRecovery {
      * replica is created empty. Idempotent for a given term, so a caller can repeat the call after a crash.
      *
      * @param term must be higher than any term that a replica of the group has used
-     * @param commands are appended atomically with the new configuration, and so applied before any later proposal
+     * @param commands the commands to append atomically with the new configuration. They are applied before any later
+     *     proposal
      * @throws GroupQuarantinedException if the replica's files cannot be trusted
      */
     public void takeOver(UUID groupId, RaftMember self, long term, List<ByteBuffer> commands) throws IOException {

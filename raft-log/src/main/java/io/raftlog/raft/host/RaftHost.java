@@ -209,7 +209,7 @@ public final class RaftHost implements AutoCloseable {
         return server;
     }
 
-    /** The estimated heap of all partition replicas and their Raft logs, in bytes. */
+    /** The estimated heap bytes that all partition replicas and their Raft logs use. */
     public long replicaHeapBytes() {
         return checkpointer.memory().usedBytes();
     }
@@ -233,7 +233,10 @@ public final class RaftHost implements AutoCloseable {
         return ((RatisStateMachine) server.getDivision(groupId).getStateMachine()).confirmsVote(term, votedFor);
     }
 
-    /** The groups that are not opened because their replica may have lost acknowledged entries, with the reason. */
+    /**
+     * Returns each quarantined group with the reason. These groups are not opened, because their replica may have lost
+     * acknowledged entries.
+     */
     public Map<UUID, String> quarantined() {
         return gate.quarantined();
     }
@@ -247,8 +250,8 @@ public final class RaftHost implements AutoCloseable {
      * Opens a group on this node, if it is not open yet. Every member must call this method, and takes part in
      * elections afterwards. In a new group the first member starts the first election.
      *
-     * @param history whether this node's replica has held entries before. A replica that has had entries is never
-     *     recreated empty, and only a new replica's vote counts before its first entry
+     * @param history whether this node's replica has held entries before. A replica that has held entries is never
+     *     recreated empty. The vote of a replica with an empty log counts only if the replica is new
      * @throws GroupQuarantinedException if the replica must not vote
      */
     public void addGroup(UUID groupId, List<RaftMember> members, ReplicaHistory history) throws IOException {
@@ -279,9 +282,9 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Sets the group's voters. This node must be the leader. New members must have {@linkplain #joinGroup joined}; they
-     * catch up first, which may take long, and then become voters in the same step in which others are removed.
-     * Completes once the new configuration is committed, or at once if nothing changes. After a failure the outcome is
-     * unknown: see {@link #membership}.
+     * catch up first, which may take long. Then one configuration change adds them as voters and removes the members
+     * that leave. Completes once the new configuration is committed, or at once if nothing changes. After a failure the
+     * outcome is unknown: see {@link #membership}.
      *
      * <p>The new voters must include the leader, which would otherwise stop without a successor.
      */
@@ -385,8 +388,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Closes all groups and the server. Giving up after a timeout is safe, because acknowledged entries are already on
-     * disk.
+     * Closes all groups and the server. Stops waiting after a timeout, which is safe because acknowledged entries are
+     * already on disk.
      */
     @Override
     public void close() throws IOException {

@@ -60,16 +60,16 @@ final class RaftSettings {
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("16MB"));
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf("64MB"));
-        // Keep the retry cache short-lived. Producer sequences already deduplicate retries, so it would only waste
-        // memory on every replica.
+        // Keep the retry cache short-lived. Producer sequences already deduplicate retries, so the cache would only
+        // waste memory on every replica.
         RaftServerConfigKeys.RetryCache.setExpiryTime(properties, seconds(5));
     }
 
     private static void purging(RaftProperties properties, RaftLogPolicy policy) {
         // Keep segments small, because only closed segments can be purged.
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(policy.segmentBytes()));
-        // Allow purging a single entry: PurgePlan decides file by file, and after a change of term a file may have only
-        // one entry.
+        // Let Ratis purge as little as one entry. PurgePlan purges whole files, and a change of term can leave a file
+        // with only one entry.
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     }
 
@@ -84,20 +84,20 @@ final class RaftSettings {
                 properties, millis(fewGroups ? Math.min(200, election) : election));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
                 properties, millis(fewGroups ? Math.min(500, maxTimeout(election)) : maxTimeout(election)));
-        // The maximum lag, in entries, at which a new member becomes a voter. Ratis' default is too large to mean
-        // "caught up".
+        // The maximum lag, in entries, at which a new member becomes a voter. Ratis' default would promote a member
+        // that is still far behind.
         RaftServerConfigKeys.setStagingCatchupGap(properties, STAGING_CATCHUP_GAP);
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, seconds(30));
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, seconds(3));
-        // Ratis would close the server after a pause of a minute, which halts a node that was only starved or
-        // suspended. Safety does not depend on time, because reads use no lease.
+        // By default Ratis closes the server after a JVM pause of a minute, which would halt a node that was only
+        // starved or suspended. Continuing after a pause is safe, because reads use no leader lease.
         properties.setTimeDuration(
                 RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, TimeDuration.valueOf(10_000, TimeUnit.DAYS));
         // Send appends without delay, because any delay adds directly to the latency of a single record.
         RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, millis(0));
         // Do not chain appends on a follower, or each would wait for the fsync of the previous one.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
-        // Logging the commit index would add a Raft entry, a round trip and an fsync to every commit.
+        // Storing the commit index in the Raft log would add a Raft entry, a round trip and an fsync to every commit.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     }
 

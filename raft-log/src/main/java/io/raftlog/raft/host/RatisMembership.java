@@ -25,8 +25,9 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>A new member becomes a voter in one step, with Ratis' staging: the leader sends it entries while it has no vote,
  * and appends the new configuration only once it has nearly caught up. Members that leave are removed in the same step.
- * Listener promotion is not used, because Ratis 3.3.0 never regards a promoted listener as caught up: if a later
- * membership change fails, the leader stops replicating to that follower too.
+ * New members are not added as Ratis listeners (non-voters) and then promoted, because Ratis 3.3.0 never regards a
+ * promoted listener as caught up. If a later membership change failed, the leader would stop replicating to that
+ * member.
  *
  * <p>Thread-safe.
  */
@@ -87,9 +88,9 @@ final class RatisMembership {
     }
 
     /**
-     * Whether the leader still replicates to one of {@code voters} although it was removed from the group. Ratis 3.3.0
-     * does so if the leader changes during the removal. Adding that member again would fail halfway, and block all
-     * later membership changes.
+     * Whether the leader still replicates to a removed member that is among {@code voters}. Ratis 3.3.0 does so if the
+     * leader changes during the removal. Adding that member again would fail halfway, and block all later membership
+     * changes.
      */
     private boolean stillSendsToOneOf(UUID groupId, Set<Integer> voters) {
         try {

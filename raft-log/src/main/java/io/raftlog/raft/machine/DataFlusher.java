@@ -13,9 +13,15 @@ import java.util.function.LongSupplier;
  */
 final class DataFlusher {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
-    /** The average flush duration above which a second thread is worthwhile: several times the cost of waking one. */
+    /**
+     * A second thread is used if the average flush takes longer than this. The value is several times the cost of
+     * waking a thread.
+     */
     private static final long ASYNC_THRESHOLD_NANOS = 1_000_000;
-    /** The number of flushes in the moving average, which smooths out a single flush that had to wait for a core. */
+    /**
+     * The number of flushes in the moving average of their duration. Averaging keeps one delayed flush from making the
+     * disk look slow.
+     */
     private static final int AVERAGE_WINDOW = 8;
 
     private final Executor threads;

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 /** The threads that read and force the data of entries, for all groups of a node. */
 public final class DataThreads {
     private static final int READ_THREADS = 2;
-    /** The size of the force pool. More threads would only contend for the same disk. */
+    /** The number of threads that force entry data to disk. More threads would only contend for the same disk. */
     private static final int FORCE_THREADS = 16;
 
     private DataThreads() {}

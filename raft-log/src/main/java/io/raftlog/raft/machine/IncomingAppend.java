@@ -25,8 +25,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's request with entries, before it is passed to Ratis. An entry that the replica cannot write or apply would
- * halt the node, and again after each restart. So the request is refused instead, and the leader retries.
+ * Validates a leader's AppendEntries request before it is passed to Ratis. An entry that the replica cannot write or
+ * apply would halt the node, and again after each restart. So the request is refused instead, and the leader retries.
  *
  * <p>An instance is used for a single request.
  */
@@ -42,7 +42,7 @@ final class IncomingAppend {
         this.replica = replica;
         this.log = replica.getRaftLog();
         this.appliedTerm = applied.getTerm();
-        // Right after a seed is installed, only the log's snapshot index is up to date.
+        // Right after a seed is installed, the applied index is stale, but the log's snapshot index is current.
         this.appliedIndex = Math.max(applied.getIndex(), log.getSnapshotIndex());
     }
 
@@ -62,7 +62,8 @@ final class IncomingAppend {
         if (entries.get(0).getTerm() < appliedTerm) {
             throw invalid(entries.get(0), "an entry of term " + appliedTerm + " is applied already");
         }
-        // Skip the entries that are already in the log: Ratis keeps its own copies, even if the request's differ.
+        // Skip the entries that are already in the log: Ratis does not overwrite them, even if their content in the
+        // request differs.
         int known = 0;
         while (known < entries.size()
                 && isInLog(entries.get(known).getTerm(), entries.get(known).getIndex())) {
@@ -87,7 +88,7 @@ final class IncomingAppend {
      */
     private boolean mayLackPrevious(long index) {
         SnapshotInfo checkpoint = replica.getStateMachine().getLatestSnapshot();
-        // Right after a seed is installed, only the log's snapshot index is up to date.
+        // Right after a seed is installed, the checkpoint is stale, but the log's snapshot index is current.
         long snapshotIndex = Math.max(
                 log.getSnapshotIndex(), checkpoint == null ? RaftLog.INVALID_LOG_INDEX : checkpoint.getIndex());
         return index == RaftLog.LEAST_VALID_LOG_INDEX || index == snapshotIndex + 1;
@@ -103,13 +104,18 @@ final class IncomingAppend {
                         || (request.hasPreviousLog() && isInLog(previous.getTerm(), previous.getIndex())));
     }
 
-    /** Cheaper than {@link RaftLog#contains}, whose argument Ratis interns in a global cache. */
+    /**
+     * Whether the log has this entry. Cheaper than {@link RaftLog#contains}, which needs a {@code TermIndex} that Ratis
+     * interns in a global cache.
+     */
     private boolean isInLog(long term, long index) {
         TermIndex stored = log.getTermIndex(index);
         return stored != null && stored.getTerm() == term;
     }
 
-    /** The entry without its data must fit into the write buffer of the Raft log; see {@link GroupProperties}. */
+    /**
+     * Checks that the entry without its data fits into the write buffer of the Raft log; see {@link GroupProperties}.
+     */
     private void checkSize(LogEntryProto entry, ReplicatedStateMachine machine) throws IOException {
         int command = entry.getStateMachineLogEntry().getLogData().size();
         int data = dataOf(entry).size();
@@ -143,7 +149,10 @@ final class IncomingAppend {
                 + replica.getMemberId().getGroupId().getUuid() + " cannot be applied: " + problem);
     }
 
-    /** The unapplied commands below an index, newest first. They are read on demand, because one usually suffices. */
+    /**
+     * Iterates over the unapplied commands below an index, newest first. They are read lazily, because validation
+     * usually needs only one.
+     */
     private final class Preceding implements Iterator<ByteBuffer> {
         private long index;
         private @Nullable ByteBuffer next;

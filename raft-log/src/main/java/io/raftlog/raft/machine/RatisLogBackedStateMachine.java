@@ -26,8 +26,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * Implements Ratis' {@code StateMachine.DataApi} for a {@link LogBackedStateMachine}, which writes the data of entries
- * itself. An entry counts as flushed once both the entry and its data are on disk, in either order. If a crash leaves
- * only one of the two, it is discarded after the restart.
+ * itself. An entry counts as flushed once both the entry and its data are on disk, in either order. If only one of the
+ * two survives a crash, that part is discarded after the restart.
  */
 public final class RatisLogBackedStateMachine extends RatisStateMachine {
     /**
@@ -55,7 +55,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     private final RaftLogMemory memory;
     /** The bytes of data that the entries in the Raft log's open file refer to. Guarded by the log's lock. */
     private long dataInFile;
-    /** The entries in the open file that this process has appended. Guarded by the log's lock. */
+    /** The number of entries that this process has appended to the Raft log's open file. Guarded by the log's lock. */
     private long entriesInFile;
 
     public RatisLogBackedStateMachine(
@@ -79,7 +79,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     public TransactionContext preAppendTransaction(TransactionContext transaction) throws StateMachineException {
         super.preAppendTransaction(transaction);
         checkData(transaction);
-        // Called under the locks of the log and the server, so the entry will get this term.
+        // The caller holds the locks of the log and the server, so the term cannot change before the entry is appended.
         long term = group().info().getCurrentTerm();
         var command = Bytes.buffer(
                 Objects.requireNonNull(transaction.getStateMachineLogEntry()).getLogData());
@@ -229,7 +229,8 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     /** Contrary to Ratis' Javadoc, {@code index} is the first entry to remove. */
     @Override
     public CompletableFuture<Void> truncate(long index) {
-        // Truncate the state machine first: a flush that starts after the next line must include the truncation.
+        // Truncate the state machine before the cache, so that any flush that starts after the cache's truncation also
+        // sees the state machine's truncation.
         orHalt("truncation from entry " + index, () -> machine.truncate(index));
         recent.truncate(index);
         return DONE;

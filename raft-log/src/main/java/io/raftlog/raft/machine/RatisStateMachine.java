@@ -127,8 +127,8 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
                 orHalt("release of cached entry data", this::onPeriodicCheck);
                 orHalt("checkpoint", () -> open.check(nowNanos));
             } catch (IllegalStateException closing) {
-                // orHalt has already halted the process unless the group is closing, so there is
-                // nothing to handle.
+                // This is reached only while the group is closing, when a failure is harmless. Otherwise orHalt has
+                // already halted the process.
             }
         }
     }
@@ -219,8 +219,8 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
                 ProposalRouter.forwarderOf(request.getMessage())
                         .ifPresent(nodeId -> machine.validateForwarded(Bytes.buffer(proposal.command()), nodeId));
             } catch (RuntimeException e) {
-                // Drop the cause and truncate the message. Either may contain the command, and Ratis' retry cache keeps
-                // the exception for seconds.
+                // Drop the cause and truncate the message to save memory. Both may contain the command, and Ratis'
+                // retry cache keeps the exception for seconds.
                 transaction.setException(new ProposalRejectedException(
                         Ascii.truncate(String.valueOf(e.getMessage()), MAX_REASON_LENGTH, "...")));
             }
@@ -298,8 +298,8 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     }
 
     /**
-     * Installs the seed. Ratis calls this on the same thread right after a complete seed was reported, with no append
-     * in between.
+     * Installs the seed. Ratis calls this right after {@link #notifyInstallSnapshotFromLeader} has reported a complete
+     * seed, on the same thread and with no append in between.
      */
     @Override
     public void pause() {
@@ -367,7 +367,8 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
             // A new leader's vote for itself must be durable before it appends an entry of its term.
             settleVotes();
             orHalt("election", this::requireElected);
-            // This check comes last, because Ratis also appends the term's first entry when it stops a leader.
+            // This check may abort the leader's start, but the steps above must still run: Ratis appends the term's
+            // first entry even when it stops a leader.
             ClosingLeader.requireOpen(group().info());
         }
     }
@@ -440,7 +441,7 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
             return Optional.empty();
         }
         // The seed must include all entries of the local log, because the leader may count them as replicated. The seed
-        // need not include the leader's first entry: committing that entry may require this replica's acknowledgement.
+        // need not include firstInLog itself, because that entry may be uncommitted until this replica acknowledges it.
         long needed = Math.max(firstInLog.getIndex() - 1, group().lastIndex());
         return machine.seed(seedSources(leader), needed)
                 .map(position -> TermIndex.valueOf(position.term(), position.index()));

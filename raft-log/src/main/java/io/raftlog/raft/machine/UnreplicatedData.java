@@ -21,7 +21,7 @@ final class UnreplicatedData {
 
     private long truncations;
 
-    /** The last index whose data no longer shares the array of its request. Guarded by this. */
+    /** The last index whose data {@link #detach} has copied out of the produce request's array. Guarded by this. */
     private long copied = -1;
 
     /**
@@ -56,7 +56,7 @@ final class UnreplicatedData {
         return totalBytes.get() > maxBytes;
     }
 
-    /** Number of truncations so far. Read it before a flush starts, see {@link #flushed}. */
+    /** Returns the number of truncations so far. Read it before a flush starts, and pass it to {@link #flushed}. */
     synchronized long truncations() {
         return truncations;
     }
@@ -77,7 +77,7 @@ final class UnreplicatedData {
     /**
      * Releases data that is on disk and was sent to all followers.
      *
-     * @param sent last index that every follower was sent
+     * @param sent the last index that was sent to every follower
      */
     synchronized void release(long sent) {
         long upTo = Math.min(onDisk, sent);

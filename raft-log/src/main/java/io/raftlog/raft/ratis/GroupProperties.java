@@ -14,10 +14,11 @@ import org.apache.ratis.util.TimeDuration;
  *
  * <p>The election timeout of a listener (a non-voting replica) is set to weeks; see {@link ListenerTimers}.
  *
- * <p>Ratis 3.3.0 allocates a direct write buffer for each group's Raft log, and requires it to fit the largest entry
- * with its data. That would be 2 MiB for each partition, most of the memory of a node with a hundred partitions. But a
- * partition's data never passes through the buffer, so this class sizes it for the group's largest command. Only the
- * code that allocates the buffer sees this size as the entry limit; all other code gets the real limit.
+ * <p>Ratis 3.3.0 allocates a direct write buffer for each group's Raft log, and requires the buffer to hold the largest
+ * entry with its data. That would be 2 MiB for each partition, most of the memory of a node with a hundred partitions.
+ * But a partition's data never passes through the buffer, so this class sizes the buffer for the group's largest
+ * command. Only the code that allocates the buffer sees this size as the entry limit; all other code gets the real
+ * limit.
  *
  * <p>Thread-safe.
  */
@@ -37,8 +38,8 @@ public final class GroupProperties extends RaftProperties {
     /** Size of the largest command of the group that the current thread is opening. */
     private static final ThreadLocal<Integer> MAX_COMMAND = new ThreadLocal<>();
     /**
-     * The size of the write buffer that the current thread is allocating. Ratis checks it against the entry limit in
-     * its next read of a size property.
+     * The size of the write buffer that the current thread is allocating. The next size property that Ratis reads is
+     * the entry limit, which must fit into this buffer.
      */
     private static final ThreadLocal<SizeInBytes> BUFFER_SIZE = new ThreadLocal<>();
 
@@ -51,8 +52,8 @@ public final class GroupProperties extends RaftProperties {
     }
 
     /**
-     * Overrides the election timeout of listeners. An election timer reads its timeout before each sleep, and a
-     * listener's timer always reads the first-election timeout.
+     * Overrides the election timeout of listeners. This works because an election timer rereads its timeout before each
+     * sleep. Only the first-election timeout is overridden, because a listener's timer reads no other.
      */
     @Override
     public TimeDuration getTimeDuration(String name, TimeDuration defaultValue, TimeUnit defaultUnit) {

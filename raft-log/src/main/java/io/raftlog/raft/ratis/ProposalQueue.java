@@ -60,12 +60,11 @@ final class ProposalQueue<T> implements AutoCloseable {
     }
 
     /**
-     * Queues a proposal, unless one with this id is pending, whose result is then returned. Never blocks. The future
-     * fails with {@link ProposalRejectedException} if the proposal was not started, and with {@link TimeoutException}
-     * if it was started and is not complete within the timeout.
+     * Queues a proposal. If a proposal with this id is already pending, returns its result instead. Never blocks. The
+     * future fails with {@link ProposalRejectedException} if the proposal was not started, and with
+     * {@link TimeoutException} if it was started and is not complete within the timeout.
      *
-     * @param proposal starts the proposal; may block. The queue fails the future that it returns when the timeout
-     *     expires
+     * @param proposal starts the proposal; may block. When the timeout expires, the queue fails the supplier's future
      */
     synchronized CompletableFuture<T> add(Id id, int bytes, Duration timeout, Supplier<CompletableFuture<T>> proposal) {
         Queued first = pending.get(id);
@@ -95,7 +94,10 @@ final class ProposalQueue<T> implements AutoCloseable {
         return queued.result;
     }
 
-    /** Reports each pending proposal as a used slot, and each that timed out before its start as an eviction. */
+    /**
+     * Returns the queue's usage for the metrics. A pending proposal counts as a used slot. A proposal that timed out
+     * before it started counts as an eviction.
+     */
     synchronized SlotPool.Usage usage() {
         return new SlotPool.Usage(limits.pending(), pending.size(), expired, refused);
     }
@@ -165,7 +167,7 @@ final class ProposalQueue<T> implements AutoCloseable {
 
         private CompletableFuture<T> propose() {
             try {
-                // The result is done if the caller has cancelled it.
+                // Do not start the proposal if the caller has already cancelled the result.
                 return result.isDone() ? result : proposal.get();
             } catch (RuntimeException e) {
                 return CompletableFuture.failedFuture(e);

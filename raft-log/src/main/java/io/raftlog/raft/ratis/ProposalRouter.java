@@ -47,9 +47,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * deadline.
  *
  * <p>A proposal waits in two {@linkplain ProposalQueue queues}. The sender's queue provides back-pressure. The leader's
- * queue bounds what all senders together cost, and keeps them from contending for Ratis' lock. An attempt has no
- * timeout of its own, because a copy would only add to the load of a slow leader. It ends when the leader responds or
- * its connection breaks.
+ * queue bounds the total load from all senders, and keeps them from contending for Ratis' lock. An attempt has no
+ * timeout of its own, because resending the proposal would only add to the load of a slow leader. It ends when the
+ * leader responds or its connection breaks.
  *
  * <pre>
  * forwarded proposal:  group id 16 | proposal number 8 | timeout in milliseconds 4 | command
@@ -61,10 +61,10 @@ public final class ProposalRouter {
     private static final long RETRY_BACKOFF_MS = 50;
     private static final int HEADER_BYTES = 3 * Long.BYTES + Integer.BYTES;
 
-    /** Caps the timeout that a sender names, because a pending proposal takes up room in the queue. */
+    /** Caps the timeout that a sender requests, because a pending proposal takes up room in the queue. */
     private static final int MAX_TIMEOUT_MS = 60_000;
 
-    /** The estimated heap of a pending proposal without its command. */
+    /** The estimated heap bytes that a pending proposal uses in addition to its command. */
     private static final int OVERHEAD_BYTES = 512;
 
     /** The byte limit is at least 2 MiB, so that the largest command fits into an empty queue on any heap. */
@@ -78,7 +78,7 @@ public final class ProposalRouter {
      */
     private static final ProposalQueue.Limits LEADER_LIMITS = new ProposalQueue.Limits(256, 2_048, 16 << 20);
 
-    /** The sender of a proposal that was made on this node. */
+    /** The sender id that marks a proposal as made on this node. */
     private static final int LOCAL = 0;
 
     private final ExecutorService outgoingThread =
@@ -142,19 +142,19 @@ public final class ProposalRouter {
         return enqueue(id, groupId, bytes.slice(), timeout).thenApply(ProposalResponse::encode);
     }
 
-    /** The node that has forwarded the message of a request; empty if it was proposed on this node. */
+    /** Returns the id of the node that forwarded this message, or empty if the message was proposed on this node. */
     public static OptionalInt forwarderOf(Message message) {
         return message instanceof Proposed proposed && proposed.nodeId != LOCAL
                 ? OptionalInt.of(proposed.nodeId)
                 : OptionalInt.empty();
     }
 
-    /** The use of the sender's queue and of the leader's queue, by their names in the metrics. */
+    /** Returns the usage of the sender's queue and of the leader's queue, keyed by the queue's name in the metrics. */
     public Map<String, Supplier<SlotPool.Usage>> queueUsage() {
         return Map.of("outgoing_proposals", outgoing::usage, "incoming_proposals", incoming::usage);
     }
 
-    /** The estimated heap of the proposals that this node has submitted. */
+    /** The estimated heap bytes used by the pending proposals that this node has submitted. */
     public long pendingBytes() {
         return outgoing.pendingBytes();
     }
@@ -221,7 +221,8 @@ public final class ProposalRouter {
         if (reply.isSuccess()) {
             return new ProposalResponse.Applied(Bytes.buffer(reply.getMessage().getContent()));
         }
-        // A leader that steps down also returns NotLeaderException for commands that are already in its log.
+        // A leader that steps down also returns NotLeaderException for commands that are already in its log. So the
+        // sender is redirected only if Ratis has not read the command.
         if (reply.getException() instanceof NotLeaderException notLeader && !proposed.read) {
             RaftPeer suggested = notLeader.getSuggestedLeader();
             return suggested == null

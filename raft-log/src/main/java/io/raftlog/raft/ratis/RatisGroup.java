@@ -71,8 +71,9 @@ public final class RatisGroup implements RaftGroupHandle {
     }
 
     /**
-     * Installs the {@link io.raftlog.raft.workaround workarounds} for this group. Idempotent. Synchronized, because
-     * with two concurrent calls a thread could wait on a signal object that was already replaced.
+     * Installs the {@link io.raftlog.raft.workaround workarounds} for this group. Idempotent. Synchronized, because a
+     * workaround replaces an object on which a Ratis thread waits. Two concurrent calls could leave that thread waiting
+     * on a discarded object.
      */
     public synchronized void installWorkarounds() throws IOException {
         ApplySignal.replaceIn(division());
@@ -155,7 +156,8 @@ public final class RatisGroup implements RaftGroupHandle {
     }
 
     public static boolean wasRemoved(RaftServer server, RaftServer.Division division) {
-        // Ratis notifies only candidates of their removal. If the whole server is closing, the group was not removed.
+        // A replica learns of its removal only as a candidate. If the whole server is closing, that explains the close
+        // instead.
         return division.getInfo().isCandidate() && !server.getLifeCycleState().isClosingOrClosed();
     }
 
@@ -167,7 +169,8 @@ public final class RatisGroup implements RaftGroupHandle {
 
     @Override
     public CompletableFuture<Void> readBarrier() {
-        // Confirm leadership before the read: Ratis confirms it only once for each commit index.
+        // Confirm leadership before every read. Ratis confirms it only once for each commit index, so a deposed leader
+        // could serve stale reads.
         return confirmLeadership()
                 .thenCompose(confirmed -> submit(Message.EMPTY, RaftClientRequest.readRequestType()))
                 .thenApply(reply -> null);

@@ -7,8 +7,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 
 /**
  * Limits the bytes of in-flight appends per peer, across all groups. Bytes are reserved before the entries are read,
- * and released when they are acknowledged. Without a limit, a returning node that catches up in all groups at once
- * could exhaust the memory of both nodes.
+ * and released when the entries are acknowledged. Without a limit, a returning node that catches up in all groups at
+ * once could exhaust the memory of both nodes.
  *
  * <p>Thread-safe.
  */

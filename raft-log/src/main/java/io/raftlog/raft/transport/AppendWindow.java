@@ -46,7 +46,7 @@ final class AppendWindow {
     /**
      * Adds a request to the window. Returns false if the request's run has already ended.
      *
-     * @param moveNext advances the follower's next index past the request
+     * @param moveNext advances the follower's next index past the request's entries
      */
     synchronized boolean add(long requestRun, long callId, long firstIndex, Runnable moveNext) {
         if (requestRun != run) {

@@ -32,7 +32,7 @@ record CoalescedHeartbeat(RaftPeerId leader, List<Led> groups) {
 
     /**
      * The maximum number of groups in one message. It keeps the frame small enough to be admitted when memory is
-     * scarce; see {@link ConnectionBudget}. Each group takes 300 bytes of heap.
+     * scarce; see {@link ConnectionBudget}. Each group in a message also needs 300 bytes of heap.
      */
     static final int MAX_GROUPS = 2_048;
 

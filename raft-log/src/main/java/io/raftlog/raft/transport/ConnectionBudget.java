@@ -13,9 +13,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slot of an accepted connection, and the memory of the frame that the connection is reading. Votes and heartbeats
- * share the connection with appends, and must always get through. So these control frames are admitted even if the pool
- * is exhausted. For any other frame the reader waits only briefly for memory, and then skips the frame.
+ * Holds the resources of an accepted connection: its slot in the pool of connections, and the memory for the frame that
+ * it is reading. Votes and heartbeats share the connection with appends, and must always get through. So these control
+ * frames are admitted even if the memory pool is exhausted. For any other frame the reader waits only briefly for
+ * memory, and then skips the frame.
  *
  * <p>Confined to the connection's reader thread, except for {@link #markActive} and {@link #isUsed}.
  */
@@ -24,13 +25,16 @@ final class ConnectionBudget implements Frame.Memory {
     private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
-     * The wait for memory that each byte of a frame adds to the allowance. At most 16 MiB of appends are ahead of a
-     * vote, so they delay it by at most one second on top of {@link #MAX_WAIT_NANOS}. No frame is skipped as long as
-     * the node processes 16 MiB per second.
+     * A connection may wait for memory only for a limited time, and each byte of a frame adds this much to that time.
+     * At most 16 MiB of appends are ahead of a vote. So the vote is delayed by at most one second plus
+     * {@link #MAX_WAIT_NANOS}. No frame is skipped as long as the node processes 16 MiB per second.
      */
     private static final long WAIT_NANOS_PER_BYTE = 60;
 
-    /** The bytes of control frames that a connection may hold outside the pool's capacity. */
+    /**
+     * The bytes of control frames, such as votes and heartbeats, that a connection may hold beyond the memory pool's
+     * capacity.
+     */
     private static final int EXEMPT_BYTES = MemoryPool.SMALL_BYTES;
 
     private final Slot slot;
@@ -114,8 +118,9 @@ final class ConnectionBudget implements Frame.Memory {
     }
 
     /**
-     * Records that a call or a stream has arrived. The slot of an unknown caller is not marked as used. So unknown
-     * callers evict each other, and count as one owner in the memory pool however many addresses they have.
+     * Records that a call or a stream has arrived. The connection's slot is marked as active only if the caller is a
+     * known node. So unknown callers evict each other's connections first. They also count as one owner in the memory
+     * pool, however many addresses they have.
      */
     void markUsed(boolean byKnownNode) {
         used = true;

@@ -69,7 +69,7 @@ record Frame(FrameKind kind, long call, Payload payload) {
         }
     }
 
-    /** Accounts for the buffer of a frame while it is read. */
+    /** Reserves memory for the buffer of a frame while the frame is read. */
     interface Memory {
         Memory UNLIMITED = (kind, bytes, total) -> true;
 
@@ -120,7 +120,7 @@ record Frame(FrameKind kind, long call, Payload payload) {
     }
 
     private static void writeInt(CodedOutputStream buffer, int value) throws IOException {
-        // Protobuf writes fixed-size integers little-endian, the reader expects big-endian.
+        // Protobuf writes fixed-size integers little-endian, but the reader expects big-endian.
         buffer.writeFixed32NoTag(Integer.reverseBytes(value));
     }
 
@@ -172,7 +172,10 @@ record Frame(FrameKind kind, long call, Payload payload) {
         return payload;
     }
 
-    /** The payload of a received frame. Throws for a message that has not been serialized yet. */
+    /**
+     * Returns the payload of a received frame. Throws if the payload is a protobuf message that has not been serialized
+     * yet.
+     */
     ByteString bytes() {
         if (payload instanceof Payload.Bytes read) {
             return read.bytes();

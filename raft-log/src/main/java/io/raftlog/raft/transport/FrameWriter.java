@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 
 /**
- * Writes frames to a connection, from many threads and without a writer thread. If no other thread is writing, the
- * caller writes its own frame and all frames that arrive meanwhile. So a single frame needs no thread switch, and
+ * Lets many threads write frames to one connection, without a dedicated writer thread. If no other thread is writing,
+ * the caller writes its own frame and all frames that arrive meanwhile. So a single frame needs no thread switch, and
  * frames of many groups share a system call.
  *
  * <p>Thread-safe. Frames of one thread are written in the order of its calls.

@@ -16,7 +16,7 @@ import org.apache.ratis.protocol.RaftGroupId;
  * written last and remove the new leader's entries. Snapshot installations likewise write the group's configuration
  * file without a lock.
  *
- * <p>If a candidate receives an append from a leader, it waits for its own election to stop, and the election waits for
+ * <p>An append can block. A candidate that receives one waits for its own election to stop, and the election waits for
  * the replies of other nodes. If a connection's reader thread blocked on such an append, it could not read the vote
  * requests behind it. Two nodes with many groups could then block each other's elections forever.
  *

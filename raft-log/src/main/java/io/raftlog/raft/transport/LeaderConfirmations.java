@@ -10,9 +10,9 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Handles a coalesced heartbeat: determines the groups in which the local replica follows the sender, and resets their
- * election timers. A replica counts as a follower only if it already knows this leader in this term. Any other replica
- * needs a message from its group's own appender, which can also send missing entries.
+ * Handles a coalesced heartbeat, which covers many groups at once. Resets the election timer of each local replica that
+ * follows the sender. A replica counts as a follower only if it already knows this leader in this term. Any other
+ * replica needs a message from its group's own appender, which can also send missing entries.
  *
  * <p>Thread-safe.
  */

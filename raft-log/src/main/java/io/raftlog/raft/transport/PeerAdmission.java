@@ -40,8 +40,8 @@ final class PeerAdmission {
     }
 
     /**
-     * Checks the handshake of a node that this node has connected to. An address may be reassigned to another machine,
-     * and the acknowledgement of a node that is reached under two ids would count twice.
+     * Checks the handshake of a node that this node has connected to. The address may have been reassigned to another
+     * node. Without this check, that node could be reached under two ids and count twice towards a quorum.
      *
      * @param expected the peer id of the node
      */
@@ -62,7 +62,7 @@ final class PeerAdmission {
 
     /**
      * Exchanges the handshakes of an incoming connection, and returns the caller's. A caller that is refused still gets
-     * this node's handshake, from which it finds the reason.
+     * this node's handshake, so that it can work out why it was refused.
      *
      * @throws IOException if the connection must be closed
      */
@@ -141,10 +141,10 @@ final class PeerAdmission {
     }
 
     /**
-     * Whether an unknown node may be the leader of the metadata group. The leader may have joined the cluster while
-     * this replica was behind, and the replica can learn that only from the leader's entries. So a voter accepts an
-     * unknown node, unless it follows another leader or is the only voter. A non-voter always accepts the node, because
-     * it has no election timeout and would never notice that its previous leader is gone.
+     * Whether an unknown node may be the leader of the metadata group. A lagging replica may not know that the leader
+     * has joined the cluster, and can learn it only from the leader's entries. So a voting replica accepts an unknown
+     * node, unless the replica follows another leader or is the only voter. A non-voting replica always accepts the
+     * node, because the replica has no election timeout and would never notice that its previous leader is gone.
      */
     private boolean mayLeadMetadata(int nodeId, RaftServer.Division replica) {
         if (!nodes.metadataGroup()

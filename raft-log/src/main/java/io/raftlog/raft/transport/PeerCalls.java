@@ -119,7 +119,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         }
     }
 
-    /** See {@link PeerListener.Calls#handle}. A call takes a thread only after it is admitted. */
+    /** See {@link PeerListener.Calls#handle}. A call uses an executor thread only after it is admitted. */
     CompletableFuture<Frame.Payload> handle(Handshake caller, FrameKind kind, ByteString payload) throws IOException {
         return switch (kind) {
             case APPEND -> reply(append(caller, RaftMessages.parseAppend(payload)));
@@ -158,8 +158,9 @@ final class PeerCalls implements PeerListener.Handshakes {
     }
 
     /**
-     * Returns the state of the replica that a request is for. Throws if the caller may not send to it, or if it is
-     * opening or closing. Ratis would log the calls to a closing group as errors, or even write them to the Raft log.
+     * Returns the state of the replica that a request is for. Throws if the caller may not send to the replica, or if
+     * the replica is opening or closing. Ratis would log the calls to a closing group as errors, or even write them to
+     * the Raft log.
      */
     private DivisionInfo admit(Handshake caller, RaftRpcRequestProto envelope) throws IOException {
         RaftMessages.checkEnvelope(envelope, caller.nodeId(), admission.ownId());

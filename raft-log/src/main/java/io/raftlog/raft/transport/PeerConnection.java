@@ -81,7 +81,10 @@ final class PeerConnection {
         return reply;
     }
 
-    /** Closes the connection if a reply is overdue: a network may drop packets without an error. */
+    /**
+     * Closes the connection if a reply is overdue or a write is stuck, because a network may drop packets without an
+     * error.
+     */
     void closeIfUnresponsive(long nanos) {
         boolean overdue = !inFlight.isEmpty() && System.nanoTime() - lastReplyNanos > nanos;
         if (overdue || socket.writer().busyNanos() > nanos) {
@@ -112,7 +115,7 @@ final class PeerConnection {
             case FAILED ->
                 reply.completeExceptionally(
                         new RemoteFailureException(name, frame.bytes().toString(StandardCharsets.UTF_8)));
-            // An unknown kind fails only its call, because the connection carries the calls of all groups.
+            // A reply of an unknown kind fails only its call. The connection stays open, because all groups share it.
             default -> reply.completeExceptionally(new RemoteFailureException(name, "its reply is of an unknown kind"));
         }
     }

@@ -36,7 +36,10 @@ final class PeerListener implements Closeable {
     /** Admits or refuses new connections. */
     @FunctionalInterface
     interface Handshakes {
-        /** Performs the handshake, and returns the handler of the connection's calls. Throws to close it. */
+        /**
+         * Performs the handshake, and returns the handler of the connection's calls. An exception closes the
+         * connection.
+         */
         Calls accept(FrameSocket socket) throws IOException;
     }
 
@@ -66,7 +69,10 @@ final class PeerListener implements Closeable {
     /** A connection is closed if its preamble does not arrive within this timeout. */
     private static final int PREAMBLE_TIMEOUT_MS = 5_000;
 
-    /** The timeout of each read and write of a stream. A receiver may pause reading while it writes to its disk. */
+    /**
+     * The timeout of each read and write of a stream. It is long because a receiver may pause reading while it writes
+     * to its disk.
+     */
     private static final Duration STREAM_TIMEOUT = Duration.ofMinutes(1);
 
     private static final long ACCEPTOR_JOIN_TIMEOUT_MS = 1_000;
@@ -74,14 +80,17 @@ final class PeerListener implements Closeable {
     /** Reading from a connection pauses while its unwritten replies exceed this size. */
     private static final long MAX_UNREAD_BYTES = 32 << 10;
 
-    /** Limits the text of a failure reply, because the text may quote the request and no budget counts it. */
+    /**
+     * Limits the text of a failure reply, because the text may quote a large request and is not charged to any memory
+     * budget.
+     */
     private static final int MAX_REASON_LENGTH = 2_000;
 
     private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
 
     /**
-     * An unanswered call's memory lease is released after this many timeouts. Ratis never answers the appends that are
-     * still queued when their group closes, so their leases would leak and exhaust the pool.
+     * An unanswered call's memory lease is released after this multiple of the RPC timeout. Ratis never answers the
+     * appends that are still queued when their group closes, so their leases would leak and exhaust the pool.
      */
     private static final int ABANDONED_AFTER_TIMEOUTS = 10;
 

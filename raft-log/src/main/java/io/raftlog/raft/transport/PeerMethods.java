@@ -45,13 +45,18 @@ final class PeerMethods implements PeerPort {
     private static final Logger LOG = LoggerFactory.getLogger(PeerMethods.class);
     private static final Duration SENDER_KEEP_ALIVE = Duration.ofSeconds(5);
 
-    /** The most calls to one node that may wait to be sent. */
+    /** The maximum number of calls that may be queued for sending to one node. */
     static final int MAX_QUEUED_CALLS = 4_096;
-    /** The most calls of one method that this node handles at a time. Each takes far more heap than its frame. */
+    /**
+     * The maximum number of concurrent incoming calls per method. A pending call takes far more heap than its frame.
+     */
     static final int MAX_PENDING_CALLS = 2 * MAX_QUEUED_CALLS;
 
     private static final int MAX_REQUEST_BYTES = 2 << 20;
-    /** The most list entries in the request of a call. A recovery order has several for each partition. */
+    /**
+     * The maximum number of list entries in a request. It is high because a recovery request has several entries per
+     * partition.
+     */
     static final int MAX_ENTRIES = 200_000;
     /** Requests above this size are handled one at a time, because parsing can expand them 30 times on the heap. */
     private static final int SMALL_REQUEST_BYTES = 16 << 10;
@@ -218,7 +223,7 @@ final class PeerMethods implements PeerPort {
             if (!pending.tryAcquire()) {
                 throw new IOException("overloaded: " + MAX_PENDING_CALLS + " calls of this method are pending");
             }
-            // An exception of the handler fails the future.
+            // Call the handler inside the future, so that an exception from the handler fails the future.
             return CompletableFuture.completedFuture(request)
                     .thenCompose(handler)
                     .whenComplete((response, failure) -> pending.release())
@@ -267,7 +272,7 @@ final class PeerMethods implements PeerPort {
         return UnsafeByteOperations.unsafeWrap(message.toByteArray());
     }
 
-    /** Drops unknown fields, because each would take hundreds of bytes of heap. */
+    /** Parses a message and drops its unknown fields, because each would take hundreds of bytes of heap. */
     private static <T extends Message> T parse(Parser<T> parser, ByteString bytes, int maxBytes) throws IOException {
         RaftMessages.requireIn("the size of the message", bytes.size(), 0, maxBytes);
         return DiscardUnknownFieldsParser.wrap(parser).parseFrom(bytes.toByteArray());

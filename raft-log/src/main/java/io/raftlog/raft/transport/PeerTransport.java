@@ -83,8 +83,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private static final Duration CALL_THREAD_KEEP_ALIVE = Duration.ofSeconds(10);
 
     /**
-     * The limit for the in-flight appends to each peer. With 7/16 of the pool each, the appends from two nodes fit into
-     * a follower's memory pool without using its reserve, the last eighth.
+     * The limit for the in-flight appends to each peer. It is at most 7/16 of a follower's memory pool, so that the
+     * appends from two nodes leave the pool's reserve of 1/8 free.
      */
     private static final long MAX_IN_FLIGHT_BYTES = Math.min(16 << 20, HeapShare.PEER_FRAMES.bytes() * 7 / 16);
 
@@ -231,7 +231,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         }
         RaftGroupId group = groupOf(request);
         long term = request.getCandidateTerm();
-        // A replica that requests votes has voted for itself.
+        // A candidate votes for itself, so validate and persist that vote before requesting other votes.
         if (!votes.confirms(group, term, server.getId())) {
             throw new IOException("this replica of group " + group + " is not a candidate in term " + term
                     + ": it has voted for another candidate or reached a later term");
@@ -308,13 +308,13 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         try {
             heartbeats.send();
         } catch (RuntimeException | Error e) {
-            // A scheduled task that throws is never run again.
+            // Do not rethrow, because the executor never reruns a periodic task that has thrown.
             LOG.warn("heartbeats could not be sent; each group sends its own", e);
             heartbeats.disable();
         }
     }
 
-    /** Sends on another thread, because connecting, or writing to a node that does not read, may block for long. */
+    /** Sends on another thread, because connecting or writing to an unresponsive node may block for a long time. */
     private CompletableFuture<BitSet> sendHeartbeat(RaftPeerId to, List<CoalescedHeartbeat.Led> groups) {
         var heartbeat = new Frame.Payload.Bytes(new CoalescedHeartbeat(server.getId(), groups).toBytes());
         try {

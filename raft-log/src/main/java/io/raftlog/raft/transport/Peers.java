@@ -102,7 +102,7 @@ final class Peers {
      */
     boolean redirect(RaftPeer peer, Optional<NodeAddress> to) {
         RaftPeerId id = peer.getId();
-        // A node that has just started may respond at both addresses.
+        // Prefer the configured address if the node responds at both addresses.
         Optional<NodeAddress> newAddress =
                 to.filter(there -> responds(id, new InetSocketAddress(there.host(), there.port()))
                         && !responds(id, dialed(NetUtils.createSocketAddr(peer.getAddress()))));
@@ -111,7 +111,10 @@ final class Peers {
         return newAddress.isPresent();
     }
 
-    /** Probes on a separate connection, so that the groups keep using the current one. */
+    /**
+     * Whether the node responds at the address. The probe opens its own connection, so that the groups' connection is
+     * not disturbed.
+     */
     private boolean responds(RaftPeerId id, InetSocketAddress address) {
         try {
             PeerConnection probe = PeerConnection.to(address, id.toString());
@@ -143,7 +146,7 @@ final class Peers {
         }
     }
 
-    /** Like {@link #call}, on the connection for {@link FrameKind#CALL} frames. */
+    /** Sends a request like {@link #call}, but on the separate connection for {@link FrameKind#CALL} frames. */
     CompletableFuture<ByteString> callMethod(RaftPeerId id, Frame.Payload payload) {
         try {
             InetSocketAddress address = addressOf(id);

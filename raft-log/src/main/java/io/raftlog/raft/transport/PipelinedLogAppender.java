@@ -127,7 +127,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     private boolean hasUnsentCommit() {
         long announced = rounds.announced();
-        // A follower ignores the commit index for entries that are not on its disk yet.
+        // Wait until the follower has the committed entries on disk, because it would ignore the commit index before
+        // then.
         return sentCommitIndex < announced && getFollower().getMatchIndex() >= announced;
     }
 
@@ -144,8 +145,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     /**
      * Wakes the sending thread if there is something to send. Unlike the signal of the base class, this signal is not
-     * lost if it comes between the check of the log and the wait. Ratis also calls this for every change of a commit
-     * index, several times per entry; the thread then keeps sleeping, which saves CPU.
+     * lost if it arrives just before the thread starts to wait. Ratis calls this method several times per entry, for
+     * every change of a commit index, so skipping needless wake-ups saves CPU.
      */
     @Override
     public void notifyLogAppender() {
@@ -161,8 +162,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         }
         boolean more = hasAppendEntries() || hasUnsentCommit();
         if (more && !window.isFull()) {
-            // A reply wakes this thread when the window opens. The budget must be polled, because other groups release
-            // it without a signal.
+            // Poll while the shared append budget is exhausted, because other groups do not wake this thread when they
+            // release their part.
             return overBudget ? BUDGET_POLL_NANOS : 0;
         }
         return coalesced && !shouldSendAppendEntries()
@@ -190,7 +191,10 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         return getFollowerId();
     }
 
-    /** Returns null if a read may be pending, requests are in flight, or the follower is behind. */
+    /**
+     * Returns this group's part of a coalesced heartbeat. Returns null if the group needs its own heartbeats: a read
+     * may be pending, requests are in flight, or the follower is behind.
+     */
     @Override
     public CoalescedHeartbeat.@Nullable Led leadership() {
         boolean caughtUp = !isReadPending()
@@ -287,7 +291,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         int count = request.getEntriesCount();
         long firstIndex =
                 count == 0 ? RaftLog.INVALID_LOG_INDEX : request.getEntries(0).getIndex();
-        // Only raise the next index, because a late reply from an earlier run may already have advanced it further.
+        // Only raise the next index, because a late reply to an earlier request may already have advanced it further.
         boolean counts = count == 0
                 ? requestRun == window.run()
                 : window.add(
@@ -344,7 +348,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         window.accepted(requestRun, reply.getServerReply().getCallId());
         if (getFollower().updateMatchIndex(reply.getMatchIndex())) {
             getFollower().updateNextIndex(reply.getMatchIndex() + 1);
-            // Report the success first, because clients wait for the commit that may follow.
+            // Tell the leader first, because this reply may commit entries that clients are waiting for.
             getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         }
         rounds.accepted(this, reply.getServerReply().getCallId());
@@ -358,7 +362,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             return;
         }
         if (count == 1 && isRunning()) {
-            // If a node is down, Peers logs it once for all groups.
+            // Debug level is enough, because Peers logs an unreachable node once for all groups.
             LOG.debug("{}: the follower is not responding; will retry: {}", this, failure.getMessage());
         }
         pausedUntilNanos = System.nanoTime() + (RETRY_BACKOFF_NANOS << Math.min(count - 1, MAX_DOUBLINGS));
@@ -380,9 +384,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /**
-     * Whether the follower has reported a snapshot that ends right before the first entry of this log. Snapshots have
-     * committed entries only, so entries can then be sent without comparing the previous entry. Ratis itself would keep
-     * notifying the follower to install a snapshot.
+     * Whether the follower has reported a snapshot that ends right before the first entry of this log. If so, appends
+     * can resume without the check of the previous entry, because a snapshot covers only committed entries. Ratis
+     * itself would keep notifying the follower to install a snapshot.
      */
     private boolean hasSnapshotUpToNext() {
         long next = getFollower().getNextIndex();

@@ -43,26 +43,32 @@ final class RaftMessages {
     private static final long MAX_TERM = Integer.MAX_VALUE;
 
     /**
-     * The most by which a message may raise the term, so that one message cannot use up the terms. A replica would have
-     * to miss an election per second for half a year to fall this far behind.
+     * The maximum increase of the term per message, so that one message cannot exhaust the range of terms. A replica
+     * would have to miss an election per second for half a year to fall this far behind.
      */
     static final long MAX_TERM_JUMP = 1 << 24;
 
-    /** The highest term that a new replica accepts. Such a replica has no term to compare with. */
+    /**
+     * The highest term that a new replica accepts. A new replica has no term yet, so {@link #MAX_TERM_JUMP} cannot
+     * apply.
+     */
     private static final long MAX_FIRST_TERM = MAX_TERM / 2;
 
     /** The highest index. No log reaches it, and sums of indexes cannot overflow. */
     private static final long MAX_INDEX = 1L << 56;
 
-    /** The most peers that a message may list. */
+    /** The maximum number of peers that a message may list. */
     private static final int MAX_PEERS = 256;
 
     private static final int UUID_BYTES = 2 * Long.BYTES;
 
-    /** The size of the largest message that has no entries. */
+    /** The size limit for a message without log entries. */
     private static final int MAX_CONTROL_BYTES = 64 << 10;
 
-    /** A list element counts as this many fields, because 2 bytes on the wire can take 100 bytes of heap. */
+    /**
+     * A list element counts as this many fields toward a message's field limit, because an element of 2 bytes on the
+     * wire can take 100 bytes of heap.
+     */
     private static final int ELEMENT_WEIGHT = 16;
 
     /**
@@ -89,10 +95,10 @@ final class RaftMessages {
         return parse(AppendEntriesRequestProto.parser(), payload, MAX_APPEND_FIELDS, false);
     }
 
-    /** Drops unknown fields, because each would take hundreds of bytes of heap. */
+    /** Parses a message and drops its unknown fields, because each would take hundreds of bytes of heap. */
     private static <T extends Message> T parse(Parser<T> parser, ByteString payload, int maxFields, boolean shared)
             throws IOException {
-        // A field takes at least 2 bytes, so a small message needs no scan.
+        // A field takes at least 2 bytes, so a small message cannot exceed the field limit and needs no counting.
         if (payload.size() > 2 * maxFields / ELEMENT_WEIGHT) {
             Descriptor type = parser.parseFrom(ByteString.EMPTY).getDescriptorForType();
             countFields(payload.newCodedInput(), type, maxFields);
@@ -127,7 +133,7 @@ final class RaftMessages {
         return left;
     }
 
-    /** Checks that a request names the two ends of its connection, and a group. */
+    /** Checks that a request's sender and receiver match its connection, and that its group id is well-formed. */
     static void checkEnvelope(RaftRpcRequestProto envelope, int from, int to) throws IOException {
         require(PeerIds.parse(envelope.getRequestorId()) == from, "it names another sender than the handshake");
         require(PeerIds.parse(envelope.getReplyId()) == to, "it names another receiver");
@@ -185,7 +191,8 @@ final class RaftMessages {
     private static void checkCommand(StateMachineLogEntryProto entry) throws IOException {
         require(entry.getType() == StateMachineLogEntryProto.Type.WRITE, "an entry is not a write");
         require(entry.getClientId().size() == UUID_BYTES, "an entry has an invalid client id");
-        // Ratis would ask the state machine for the missing data once this replica leads.
+        // Reject an entry whose data is missing. Once this replica leads, Ratis would ask the state machine for data
+        // that was never stored.
         require(
                 !entry.hasStateMachineEntry()
                         || !entry.getStateMachineEntry().getStateMachineData().isEmpty(),
@@ -260,7 +267,7 @@ final class RaftMessages {
 
     private static void checkReply(RaftRpcRequestProto request, long term, RaftRpcReplyProto reply, long replyTerm)
             throws IOException {
-        // Votes are counted by this id.
+        // The sender's id must be the expected one, because Ratis counts votes by that id.
         require(reply.getReplyId().equals(request.getReplyId()), "it names another sender than the handshake");
         requireIn("the term", replyTerm, 0, maxTermAfter(term));
     }

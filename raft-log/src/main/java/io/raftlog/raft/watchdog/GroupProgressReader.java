@@ -72,7 +72,7 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
 
     private static GroupProgress of(UUID group, RaftServer.Division division) {
         RaftLog log = division.getRaftLog();
-        // Read the applied index before the commit index, and the flush index before the last, to keep them ordered.
+        // The indexes grow concurrently. Reading them in this order ensures applied <= committed and flushed <= last.
         long applied = division.getInfo().getLastAppliedIndex();
         long committed = log.getLastCommittedIndex();
         long flushed = log.getFlushIndex();

@@ -39,16 +39,16 @@ final class StallDetector {
     private record LastSeen(long index, int checks, int allowed) {}
 
     /**
-     * A detected stall, which requires halting the process unless starvation explains it.
+     * A detected stall, which halts the process unless the cause is CPU starvation.
      *
      * @param persists tests whether a later sample of the group's progress still shows the stall; null if the group is
-     *     closed, which starvation cannot explain
+     *     closed, because a closed group never recovers
      */
     record Stall(UUID group, String reason, @Nullable Predicate<GroupProgress> persists) {}
 
     /**
-     * The minimum number of groups that a busy machine is assumed to serve between two checks. The stall threshold
-     * grows with the backlog at this rate.
+     * A busy machine is assumed to serve at least this many groups between two checks. So the stall threshold is raised
+     * by the number of groups with pending work, divided by this value.
      */
     private static final int GROUPS_SERVED_PER_CHECK = 10;
 
@@ -75,8 +75,8 @@ final class StallDetector {
         for (GroupProgress progress : groups) {
             if (progress.closed()) {
                 closed.add(progress.group());
-                // Report a closed group only on its second check, because a group that is being removed is gone by
-                // then.
+                // Report a group only if two consecutive checks find it closed. A group that is merely being removed is
+                // gone by the second check.
                 if (closedBefore.contains(progress.group())) {
                     stall = Optional.of(new Stall(progress.group(), "a group was closed unexpectedly", null));
                 }

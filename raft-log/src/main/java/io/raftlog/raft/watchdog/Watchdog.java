@@ -110,7 +110,10 @@ public final class Watchdog implements AutoCloseable {
                         read().stream().anyMatch(group -> group.group().equals(stall.group()) && persists.test(group)));
     }
 
-    /** Whether a stall lasts while this thread gets CPU time. Returns false as soon as the stall has ended. */
+    /**
+     * Whether the stall persists while this thread spins, which rules out CPU starvation. Returns false as soon as the
+     * stall has ended.
+     */
     private boolean persistsWithCpu(BooleanSupplier stalled) {
         for (int slice = 0; slice < stallTimeoutSeconds; slice++) {
             spendCpuSlice.run();
@@ -134,8 +137,8 @@ public final class Watchdog implements AutoCloseable {
     }
 
     /**
-     * What the supervisor sees of the checker. Any change counts as progress: a lock that changes its owner is
-     * contended, not deadlocked.
+     * The state of the checker thread, as sampled by the supervisor thread. Any change counts as progress: a lock that
+     * changes its owner is contended, not deadlocked.
      *
      * @param lockOwners the wait-for chain as thread ids, starting with the owner of the lock that blocks the checker
      */

@@ -23,8 +23,8 @@ public final class ApplySignal extends AwaitForSignal {
     }
 
     /**
-     * Installs this signal in the division, unless it is already installed. A wait on the old signal times out within
-     * 100 ms, after which the thread rechecks for committed entries.
+     * Installs this signal in the division, unless it is already installed. The apply thread may still be waiting on
+     * the old signal, but that wait times out within 100 ms.
      */
     public static void replaceIn(RaftServer.Division division) {
         try {

@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs a close operation with a timeout, because closing may deadlock.
  *
- * <p>Defect: a Raft log is closed under its write lock and waits for the thread that evicts its cache, which may wait
- * for the same lock.
- * Ratis 3.3.0 · Upstream: caused by RATIS-1893 with RATIS-2017, no fix found · Test: {@code BoundedCloseTest}
+ * <p>Defect: closing a Raft log holds its write lock and waits for the cache eviction thread. That thread may be
+ * waiting for the same lock. Ratis 3.3.0 · Upstream: caused by RATIS-1893 with RATIS-2017, no fix found · Test:
+ * {@code BoundedCloseTest}
  */
 public record BoundedClose(Duration timeout) {
     private static final Logger LOG = LoggerFactory.getLogger(BoundedClose.class);

@@ -18,7 +18,8 @@ public final class ClosingCandidate {
     }
 
     /**
-     * Prevents further elections of a replica. Call it before the close, which drops the current election.
+     * Prevents further elections of a replica. Call this before closing the replica, because closing drops the
+     * reference to the current election.
      *
      * @throws ReflectiveOperationException if this version of Ratis is not supported
      */
@@ -31,10 +32,14 @@ public final class ClosingCandidate {
         }
     }
 
-    /** Waits for the election's write in progress. Call it after the close, so that no other write starts. */
+    /**
+     * Waits until the election has finished any write of the term and vote. Call this after closing the replica, when
+     * no new write can start.
+     */
     public void awaitCurrentWrite() {
         synchronized (electionLock) {
-            // The election holds this lock while it checks that the replica is open, and during the write.
+            // Acquiring the lock is enough: the election holds it while it checks that the replica is open and then
+            // writes.
         }
     }
 }

@@ -42,7 +42,8 @@ public final class ExpectedCloses {
     }
 
     /**
-     * Withdraws the expectation, so that a later close of the group counts as a failure unless the whole server closes.
+     * Stops expecting the group to close. A later close of the group counts as a failure unless the whole server
+     * closes.
      */
     public void cancelExpectation(UUID groupId) {
         groups.remove(groupId);

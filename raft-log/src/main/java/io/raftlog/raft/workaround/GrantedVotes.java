@@ -31,8 +31,8 @@ public final class GrantedVotes {
     }
 
     /**
-     * Whether the votes make this replica the leader of that term. A replica that is the only old voter during a
-     * membership change needs no votes, because no other member can be elected without its vote.
+     * Whether the votes make this replica the leader of that term. During a membership change, the sole voter of the
+     * old configuration needs no votes, because every other candidate would need its vote.
      */
     public synchronized boolean elect(RaftServer.Division division, long electionTerm) {
         return Quorum.isReached(division, electionTerm == term ? voters : Set.of()) || isOnlyFormerMember(division);

@@ -5,9 +5,9 @@ import org.apache.ratis.server.raftlog.RaftLog;
 /**
  * Rolls the open segment of a group's Raft log, as Ratis does when the file is full or the term changes.
  *
- * <p>Defect: Ratis purges only closed files, and rolls a file by the size of its entries alone. Small entries can refer
- * to gigabytes of data.
- * Ratis 3.3.0 · Upstream: none found · Test: {@code PurgedRaftLogTest}
+ * <p>Defect: Ratis purges only closed files, and rolls a file by the size of its entries alone. A file of small entries
+ * can therefore stay open while it refers to gigabytes of data. Ratis 3.3.0 · Upstream: none found · Test:
+ * {@code PurgedRaftLogTest}
  */
 public final class LogFileEnd {
     private LogFileEnd() {}

@@ -58,8 +58,8 @@ final class LogWriterBuffer {
     }
 
     /**
-     * @param directory a directory on a real disk. {@code /tmp} may be a tmpfs. If a tmpfs is full, the first access to
-     *     a mapped page causes a bus error, which kills the writer thread
+     * @param directory a directory on a real disk, rather than {@code /tmp}, which may be a tmpfs. On a full tmpfs, the
+     *     first access to a mapped page causes a bus error, which kills the writer thread
      */
     private static ByteBuffer emptyPages(int bytes, Path directory) throws IOException {
         Path file = Files.createTempFile(directory, "raftlog", ".buffer");

@@ -10,7 +10,7 @@ import org.apache.ratis.server.RaftServer;
  * Replaces the condition on which a group's Raft log writer thread waits for work.
  *
  * <p>In Ratis 3.3.0 the thread polls once a second to check whether its group is closing. It therefore wakes up in
- * every idle group, and closing a group has to wait for the next poll. With this condition the thread sleeps until
+ * every idle group, and closing a group has to wait for the next poll. With the replacement, the thread sleeps until
  * there is work or its group closes.
  */
 // Ratis calls the await methods in a loop.

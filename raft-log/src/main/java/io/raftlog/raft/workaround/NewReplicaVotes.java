@@ -7,7 +7,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.protocol.RaftGroupId;
 
 /**
- * Makes the votes of new replicas count.
+ * Ensures that a candidate counts the votes of new replicas.
  *
  * <p>Defect: a candidate with committed entries ignores the vote of a replica with an empty log, because that replica
  * may have lost acknowledged entries. So a partition stays leaderless if its first leader fails before a new replica

@@ -15,15 +15,14 @@ import org.apache.ratis.util.function.CheckedSupplier;
  * Keeps incoming RPCs from overlapping the opening or the closing of their group.
  *
  * <p>Defect: if an RPC makes a replica a follower before its group has started, the group never starts until the
- * process is restarted. Closing does not wait for the RPCs in flight, so they write the term, the vote or the members
- * to a directory that is deleted, or that belongs to the next replica.
- * Ratis 3.3.0 · Upstream: RATIS-2149 and RATIS-2172 for similar cases, none found for these · Tests:
- * {@code PausedGroupsTest}, {@code ClosingRaftHostTest}
+ * process is restarted. Also, closing does not wait for the RPCs in flight. They can then write the term, the vote or
+ * the members to a deleted directory, or to the directory of the next replica. Ratis 3.3.0 · Upstream: RATIS-2149 and
+ * RATIS-2172 for similar cases, none found for these · Tests: {@code PausedGroupsTest}, {@code ClosingRaftHostTest}
  *
  * <p>Thread-safe.
  */
 public final class PausedGroups {
-    /** The number of unmatched {@link #pause} calls of each group. Written under the lock. */
+    /** For each group, the number of {@link #pause} calls that have not been resumed yet. Written under the lock. */
     private final Map<RaftGroupId, Integer> pauses = new ConcurrentHashMap<>();
 
     private final Map<RaftGroupId, Integer> inFlight = new HashMap<>();
@@ -71,7 +70,7 @@ public final class PausedGroups {
     }
 
     /**
-     * Runs an RPC on the current thread. It is in flight until it returns.
+     * Runs an RPC on the current thread. The RPC counts as in flight for {@link #drain} until it returns.
      *
      * @throws ServerNotReadyException if the group is paused; the RPC has not run
      */

@@ -6,11 +6,12 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.ResourceSemaphore;
 
 /**
- * A semaphore that limits a leader's pending proposals, and that may be released after it was closed.
+ * A semaphore that limits a leader's pending proposals. Unlike Ratis' semaphore, it allows a permit to be released
+ * after closing.
  *
  * <p>Defect: a leader that steps down closes its semaphores, and then fails its pending proposals. If the apply thread
- * takes a proposal in between, releasing its permit throws. Neither thread then completes that proposal.
- * Ratis 3.3.0 · Upstream: none found · Test: {@code ProposalPermitsTest}
+ * removes a pending proposal between these steps, releasing the proposal's permit throws. Neither thread then completes
+ * that proposal. Ratis 3.3.0 · Upstream: none found · Test: {@code ProposalPermitsTest}
  *
  * <p>Thread-safe. This wrapper delegates to Ratis' semaphore, so it can be installed while permits are held.
  */
@@ -25,7 +26,10 @@ public final class ProposalPermits extends ResourceSemaphore {
         this.permits = permits;
     }
 
-    /** Wraps the semaphores of the current term. Does nothing if they are wrapped, or the replica is not the leader. */
+    /**
+     * Wraps the semaphores of the current term. Does nothing if they are already wrapped, or if the replica is not the
+     * leader.
+     */
     public static void replaceIn(RaftServer.Division division) {
         try {
             Optional<Group> limits = limitsOf(division);

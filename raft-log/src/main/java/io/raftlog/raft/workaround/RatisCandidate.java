@@ -76,7 +76,10 @@ public final class RatisCandidate {
         }
     }
 
-    /** Whether this replica is a voter. Ratis closes the group if a replica that is not a voter becomes a candidate. */
+    /**
+     * Whether this replica is a voter. Only a voter may start an election, because Ratis closes the group if a
+     * non-voter becomes a candidate.
+     */
     public static boolean hasVote(RaftServer.Division division) {
         return division.getRaftConf().getCurrentPeers().stream()
                 .anyMatch(voter -> voter.getId().equals(division.getId()));
@@ -91,7 +94,10 @@ public final class RatisCandidate {
         }
     }
 
-    /** Converts a failure of the method handles, neither of which declares a checked exception. */
+    /**
+     * Converts a failure of a method handle to an unchecked exception. The invoked Ratis methods declare no checked
+     * exceptions.
+     */
     private static RuntimeException unchecked(Throwable thrown) {
         if (thrown instanceof Error error) {
             throw error;

@@ -14,11 +14,10 @@ import org.apache.ratis.protocol.exceptions.RaftException;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops the node when Ratis logs a failed write that it does not report otherwise.
+ * Stops the node when Ratis logs a write failure instead of throwing it.
  *
- * <p>Defect: if the final force of a log file fails while the file is closed, Ratis swallows the exception and treats
- * the entries as durable.
- * Ratis 3.3.0 · Upstream: none found · Test: {@code RatisErrorsTest}
+ * <p>Defect: if the final sync fails while Ratis closes a log file, Ratis swallows the exception and treats the entries
+ * as durable. Ratis 3.3.0 · Upstream: none found · Test: {@code RatisErrorsTest}
  */
 public final class RatisErrors extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(RatisErrors.class);

@@ -8,8 +8,8 @@ import org.apache.ratis.util.SizeInBytes;
 /**
  * Buffers the entries of one AppendEntries request: up to 1,024 entries of 2 MiB in total, or a single larger entry.
  *
- * <p>Ratis 3.3.0 uses the same limit for the size of an entry and of a request. With that limit sized for the largest
- * record batch, a lagging follower would get requests of 16 MiB, and the heartbeats of other groups would wait behind
+ * <p>Ratis 3.3.0 uses the same limit for the size of an entry and of a request. That limit must admit the largest
+ * record batch, so a lagging follower would get requests of 16 MiB. The heartbeats of other groups would wait behind
  * each request.
  *
  * <p>Confined to the thread of its appender.
@@ -17,11 +17,12 @@ import org.apache.ratis.util.SizeInBytes;
 public final class RequestEntries extends DataQueue<EntryWithData> {
     public static final int MAX_BYTES = 2 << 20;
 
-    /** Keeps a request below the number of protobuf fields that a follower accepts. */
+    /** The maximum number of entries per request. It keeps a request within the follower's limit on protobuf fields. */
     public static final int MAX_ENTRIES = 1_024;
 
     RequestEntries(Object appender) {
-        // Cap an entry's size at the limit, so that an oversized entry still fits into an empty request.
+        // Count an entry as no larger than the request size limit, so that an oversized entry still fits into an empty
+        // request.
         super(
                 appender,
                 SizeInBytes.valueOf(MAX_BYTES),

@@ -42,7 +42,7 @@ public record SavedVote(Vote vote, Optional<ByteString> members, boolean members
         members.ifPresent(entry -> slot.put(entry.asReadOnlyByteBuffer()));
     }
 
-    /** Parses the content of a slot. Returns empty if the bytes are malformed. */
+    /** Parses the content of one of the backup file's two slots. Returns empty if the bytes are malformed. */
     public static Optional<SavedVote> readFrom(ByteBuffer slot) {
         try {
             long term = slot.getLong();

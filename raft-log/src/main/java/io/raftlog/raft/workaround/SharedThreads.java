@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Replaces the per-group executor on which a follower handles appends with a pool shared by the whole node.
+ * Makes a follower handle appends on a pool that the whole node shares, instead of on Ratis' per-group executor.
  *
  * <p>Defect: the pool of an idle group lets its thread exit. The thread that reads the connection then has to start a
  * new thread, while the calls of all groups wait.
@@ -23,7 +23,7 @@ public final class SharedThreads extends AbstractExecutorService {
         this.threads = threads;
     }
 
-    /** Makes the division use these threads; does nothing if it does already. */
+    /** Installs the shared threads in the division, unless they are already installed. */
     public static void replaceIn(RaftServer.Division division, Executor threads) {
         try {
             RatisInternals.replace(

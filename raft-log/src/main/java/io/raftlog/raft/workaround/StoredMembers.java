@@ -13,8 +13,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * Checks a configuration entry that was read from disk. If Ratis cannot load the members of one group, its whole server
- * fails to start, with an error that names no file.
+ * Checks a configuration entry that was read from disk. The check is needed because, if Ratis cannot load the members
+ * of one group, the whole Raft server fails to start, with an error that names no file.
  */
 public final class StoredMembers {
     private StoredMembers() {}

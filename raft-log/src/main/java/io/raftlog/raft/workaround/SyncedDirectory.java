@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class SyncedDirectory {
-    /** Upper limit for the resolution of file systems' modification times. */
+    /** The longest clock tick that a file system is assumed to use for modification times. */
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Disk disk;
@@ -31,8 +31,8 @@ public final class SyncedDirectory {
 
     private long seenNanos;
     /**
-     * Whether the directory was synced after the clock tick of {@link #seen} had passed. If so, any later change alters
-     * the modification time.
+     * Whether the directory was synced at least one clock tick after its modification time {@link #seen}. If so, any
+     * later change gets a different modification time and is detected.
      */
     private boolean settled;
 

@@ -39,8 +39,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * </pre>
  *
  * <p>A torn write leaves the other slot intact and loses nothing: the new vote was not sent yet, Ratis' own files were
- * complete, and the next start writes both slots again. However, a damaged slot may also have held a later vote that
- * was sent. So a backup with only one intact slot is just a lower bound for the vote, and nothing is restored from it.
+ * complete, and the next start writes both slots again. However, a torn slot looks the same as a slot that was damaged
+ * after its vote was sent. So a backup with only one intact slot is just a lower bound for the vote, and nothing is
+ * restored from it.
  *
  * <p>The file is in the group's directory, and is moved and deleted with the Raft log. Thread-safe.
  */
@@ -90,7 +91,7 @@ public final class VoteBackup {
 
     /**
      * Opens the backup in a group's existing directory and updates it from the original files. A missing or unreadable
-     * backup is recreated. The start gate must have checked the original files before.
+     * backup is recreated. The start gate must already have checked the original files.
      */
     public static VoteBackup open(Disk disk, Path directory) throws IOException {
         VoteBackup copy = at(disk, directory);
@@ -98,7 +99,7 @@ public final class VoteBackup {
         return copy;
     }
 
-    /** Like {@link #open}, without reading the original files. */
+    /** Opens the backup in a group's directory, but does not update it from Ratis' own files. */
     static VoteBackup at(Disk disk, Path directory) throws IOException {
         List<Slot> valid =
                 validSlots(directory.resolve(FILE), bytes(disk, directory).orElse(ByteBuffer.allocate(0)));
@@ -139,8 +140,8 @@ public final class VoteBackup {
     }
 
     /**
-     * Durably updates the backup from the original files, if they have changed. A different vote in the same term does
-     * not replace the one in the backup.
+     * Durably updates the backup from the originals, Ratis' vote file and members file, if they have changed. A
+     * different vote in the same term does not replace the one in the backup.
      *
      * @throws IOException if I/O fails, or if the original files are damaged or have an older term than the backup. The
      *     caller must then send no vote
@@ -161,12 +162,13 @@ public final class VoteBackup {
 
     /**
      * Updates the backup with {@link #settle}, then returns whether this replica voted for {@code votedFor} in
-     * {@code term}. Only then may the vote be sent. Returns false if the replica has moved on to a later term.
+     * {@code term}. The vote may be sent only if the result is true. Returns false if the replica has moved on to a
+     * later term.
      */
     public synchronized boolean confirms(long term, String votedFor) throws IOException {
         if (term < newest.content().vote().term()) {
-            // The vote is obsolete. Skip settle(), which could fail on a stale vote file: Ratis writes it without a
-            // lock, so writes may be reordered.
+            // The vote is obsolete. Skip settle(), which could fail on a stale vote file: Ratis writes that file
+            // without a lock, so an older term may overwrite a newer one.
             return false;
         }
         settle();

@@ -91,8 +91,8 @@ public record VoteFiles(
         try {
             byte[] bytes = SmallFile.read(file, MAX_BYTES);
             crc.update(bytes);
-            // An empty file, as left by a write to a full disk, is a valid protobuf message, so check that the
-            // configuration is present.
+            // A write to a full disk can leave an empty file, which parses as a valid protobuf message. So also check
+            // that the configuration is present.
             LogEntryProto entry = LogEntryProto.parseFrom(bytes);
             Optional<String> problem = entry.hasConfigurationEntry()
                     ? StoredMembers.problemWith(entry)

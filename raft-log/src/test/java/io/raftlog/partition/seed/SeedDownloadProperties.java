@@ -32,7 +32,7 @@ import net.jqwik.api.lifecycle.BeforeTry;
 
 /**
  * Runs several download attempts with injected faults, each from another source or from the same source with more data.
- * After each attempt, the directory either is not marked as a seed or holds exactly a seed that was offered.
+ * If the directory is marked as a seed after an attempt, it must hold exactly the files of one offered seed.
  */
 class SeedDownloadProperties {
     private static final int CHUNK_BYTES = 64;
@@ -87,7 +87,8 @@ class SeedDownloadProperties {
                 complete = content;
             }
             if (marker().isPresent()) {
-                // A crash can leave a marker only if it occurs before the first modification or after the last.
+                // After a crash, the seed marker may exist only if the crash came before the download's first write or
+                // after its last.
                 assertThat(completed || disk.killed()).isTrue();
                 assertThat(holds(content) || (complete != null && holds(complete)))
                         .isTrue();

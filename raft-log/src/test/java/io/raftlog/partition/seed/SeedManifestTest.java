@@ -44,7 +44,10 @@ class SeedManifestTest {
         assertThatThrownBy(() -> new SeedFile(SeedFile.CHECKPOINT, size)).isInstanceOf(IllegalArgumentException.class);
     }
 
-    /** A producer takes up to 306 bytes, and {@code partition.max.producers} allows five million. */
+    /**
+     * A producer takes up to 306 bytes in a checkpoint, and {@code partition.max.producers} allows up to five million
+     * producers.
+     */
     @Test
     void theCheckpointOfAsManyProducersAsAPartitionMayHaveIsAccepted() {
         assertThatCode(() -> new SeedFile(SeedFile.CHECKPOINT, 5_000_000L * 306))

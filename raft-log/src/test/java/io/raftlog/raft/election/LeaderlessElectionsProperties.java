@@ -183,7 +183,10 @@ class LeaderlessElectionsProperties {
         assertThat(elections.decide(groups).start()).containsExactly(preferred);
     }
 
-    /** The intended leader must start before Ratis makes every replica a candidate, after 200 to 500 ms. */
+    /**
+     * Ratis makes every replica of a new group a candidate after 200 to 500 ms. The intended leader must start its
+     * election before that.
+     */
     @Property(tries = 100)
     void theIntendedLeaderOfANewGroupStartsItsElectionFirst(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 100) int groups) {

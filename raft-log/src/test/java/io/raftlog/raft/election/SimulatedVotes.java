@@ -12,8 +12,8 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 
 /**
- * Simulates one group whose nodes run the real {@link LeaderlessElections} over a small model of Raft elections, in
- * which a candidate requests pre-votes, and then votes, in a higher term. Logs are equal, and there is no other
+ * Simulates one group whose nodes run the real {@link LeaderlessElections} over a small model of Raft elections. In the
+ * model, a candidate requests pre-votes, and then votes, in a higher term. Logs are equal, and there is no other
  * election timeout. Messages have random delays; only those from and to dead nodes are lost.
  */
 final class SimulatedVotes {

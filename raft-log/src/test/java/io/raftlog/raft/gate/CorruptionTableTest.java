@@ -25,9 +25,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests that a damaged replica either opens with all acknowledged entries or is quarantined. Unmodified Ratis would
  * open about half of these damaged replicas with a shorter log.
  *
- * <p>Each row runs twice: on the files of a killed process, whose checkpoint ends where the open segment begins, and on
- * those of a clean stop, whose checkpoint includes everything. Entries included in a checkpoint may be missing from the
- * Raft log.
+ * <p>Each row runs twice. The first run uses the files of a killed process, whose checkpoint ends where the open
+ * segment begins. The second uses the files of a clean stop, whose checkpoint includes everything. Entries included in
+ * a checkpoint may be missing from the Raft log.
  */
 @Slow("starts and stops Raft servers for each row, twice")
 class CorruptionTableTest {

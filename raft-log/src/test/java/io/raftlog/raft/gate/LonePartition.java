@@ -89,7 +89,10 @@ final class LonePartition implements AutoCloseable {
         }
     }
 
-    /** Takes the group over, as a recovery from a lost majority does, and returns the term in which it then leads. */
+    /**
+     * Takes the group over, as a recovery from a lost majority does, and returns the term in which this replica then
+     * leads.
+     */
     long takeOver(long term) throws IOException {
         RaftHost running = Objects.requireNonNull(host);
         RaftMember self = LoopbackMembers.alone();

@@ -118,7 +118,10 @@ class StartGateTest {
         assertThat(raft).isEmptyDirectory();
     }
 
-    /** Ratis would fail to start, for all groups of the node. */
+    /**
+     * If the stored members contradict the Raft log, the replica must be quarantined. Otherwise Ratis would fail to
+     * start, which affects all groups of the node.
+     */
     @ParameterizedTest
     @CsvSource({"n1, false", "n2, true"})
     void storedMembersMustAgreeWithTheEntryOfTheirIndex(String storedMember, boolean quarantined) throws IOException {

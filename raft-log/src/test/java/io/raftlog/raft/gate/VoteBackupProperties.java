@@ -39,7 +39,7 @@ class VoteBackupProperties {
 
     private Path group = Path.of("");
 
-    /** An event in a replica's voting history, which raises the term by {@code terms}. */
+    /** An event in a replica's voting history. The event raises the term by {@code terms}. */
     record Event(Kind kind, int terms, String member) {}
 
     enum Kind {

@@ -205,7 +205,7 @@ class VoteRepairTest {
         backup = new VoteBackupContent.Of(
                 new SavedVote(new Vote(4, "n2"), Optional.empty(), false), Optional.of("one half is damaged"));
         assertThat(reason(decide())).contains("raft-meta is damaged").contains("one half is damaged");
-        // An intact vote file with an older term than the backup's valid half is not accepted either.
+        // Even an intact vote file is rejected if its term is older than the term in the backup's undamaged half.
         Files.writeString(VoteFiles.vote(current()), "term=3\nvotedFor=n2\n");
         assertThat(reason(decide())).contains("its backup has term 4 and a vote for n2");
     }

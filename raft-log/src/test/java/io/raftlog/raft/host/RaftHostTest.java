@@ -206,7 +206,8 @@ class RaftHostTest {
             List<CompletableFuture<ByteBuffer>> results = new ArrayList<>();
             int small = 2_000;
 
-            // Ratis appends under this lock. The large commands exceed the byte limit of the sender's queue.
+            // Hold this lock to block Ratis' appends, so that proposals queue up. The large commands then exceed the
+            // byte limit of the sender's queue.
             synchronized (leader.raftServer().getDivision(RaftGroupId.valueOf(GROUP))) {
                 for (int i = 0; i < small + 20; i++) {
                     ByteBuffer command =
@@ -369,8 +370,8 @@ class RaftHostTest {
                 return true;
             });
 
-            // Propose through the group handle, because the host's own retry would wake the appender and hide a missing
-            // append retry.
+            // Propose through the group handle, which does not retry. The host would retry the proposal and wake the
+            // appender, hiding an appender that fails to retry by itself.
             RaftGroupHandle group =
                     Objects.requireNonNull(machines.get(leader)).group.join();
             assertThat(group.propose(ByteBuffer.wrap(new byte[] {1, 2, 3}), List.of()))

@@ -188,7 +188,7 @@ class RatisLogBackedStateMachineTest {
         machine.apply(index);
     }
 
-    /** A state machine for which the test controls the timing and result of flushes, and whether reads succeed. */
+    /** A fake state machine. The test controls the timing and result of its flushes, and whether its reads succeed. */
     private static final class Files extends PlainLogMachine {
         private final CompletableFuture<Void> flushing = new CompletableFuture<>();
         private volatile Runnable duringFlush = () -> {};

@@ -101,12 +101,14 @@ class OvertakenElectionTest {
             RaftServer.Division division = opened.join().division();
             var closing = new CompletableFuture<Boolean>();
             var resume = new CompletableFuture<Boolean>();
-            // Ratis itself closes a replica like this. RaftHost.removeGroup would first wait for the lock.
+            // Close the replica directly, as Ratis itself does. RaftHost.removeGroup would first wait for the replica's
+            // lock.
             var close = new FutureTask<>(division::close, GROUP);
             try {
                 Thread election;
                 long lastIndex;
-                // The election is won without the lock, and needs it only to start the leader.
+                // Hold the replica's lock, so that the election thread wins but then blocks before it starts the
+                // leader.
                 synchronized (division) {
                     stepDown(division);
                     lastIndex = opened.join().lastIndex();
@@ -114,7 +116,7 @@ class OvertakenElectionTest {
                     election = await().atMost(DEADLINE)
                             .until(OvertakenElectionTest::threadStartingALeader, Optional::isPresent)
                             .orElseThrow();
-                    // The close pauses after it has found no leader to stop, and before it closes the Raft log.
+                    // Pause the closing thread after it has found no leader to stop, and before it closes the Raft log.
                     onLeaderLost = () -> {
                         closing.complete(true);
                         resume.join();
@@ -160,7 +162,7 @@ class OvertakenElectionTest {
         initElection.invoke(state, Enum.valueOf(phase, "ELECTION"));
     }
 
-    /** Makes the replica leader as if it had won its election. Returns whether that failed. */
+    /** Makes the replica leader as if it had won its election. Returns true if the attempt failed. */
     private static boolean failsToBecomeLeader(RaftServer.Division division) throws ReflectiveOperationException {
         Method changeToLeader = division.getClass().getDeclaredMethod("changeToLeader");
         changeToLeader.setAccessible(true);

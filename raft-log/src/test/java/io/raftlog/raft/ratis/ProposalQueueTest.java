@@ -19,7 +19,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The test is the queue's thread and its clock. */
+/** Tests the proposal queue deterministically: the test itself acts as the queue's thread, and advances its clock. */
 class ProposalQueueTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int IN_FLIGHT = 2;

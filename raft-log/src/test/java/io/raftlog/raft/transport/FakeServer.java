@@ -39,7 +39,7 @@ final class FakeServer {
         InstallSnapshotReplyProto install(InstallSnapshotRequestProto request);
     }
 
-    /** The leader of every group in which this server's replica is not a candidate. */
+    /** The leader that this server's replicas follow, unless they are candidates. */
     static final RaftPeerId LEADER = RaftPeerId.valueOf("n1");
 
     /** The id of this server. */

@@ -31,7 +31,7 @@ class FrameProperties {
         assertThat(read.bytes().toByteArray()).isEqualTo(payload);
     }
 
-    /** Nodes are upgraded one by one, so versions are mixed for a while. */
+    /** Nodes are upgraded one by one, so a newer node may send a kind of frame that this node does not know. */
     @Property
     void aFrameOfAnUnknownKindIsReadWhole(
             @ForAll @ByteRange(min = 100) byte kind, @ForAll long call, @ForAll byte[] payload) {

@@ -49,7 +49,7 @@ class HeartbeatRoundsProperties {
             @ForAll @Size(min = 1, max = MAX_NODES) Set<@IntRange(min = 1, max = MAX_NODES) Integer> voters,
             @ForAll @Size(max = MAX_NODES) Set<@IntRange(min = 1, max = MAX_NODES) Integer> former,
             @ForAll("steps") List<Step> steps) {
-        // Each try needs its own instance, so the field is not used.
+        // Shadow the field on purpose, because each try needs its own instance.
         HeartbeatRounds rounds = new HeartbeatRounds();
         FakeLeader leader = new FakeLeader(voters, former);
         Map<Integer, Sender> senders = new HashMap<>();

@@ -285,7 +285,7 @@ class PeerCallsTest {
         assertRefused(FrameKind.HEARTBEAT, heartbeat.toBytes(), "the number of groups");
     }
 
-    /** Ratis never forgets a peer id that it has converted. */
+    /** Ratis caches every peer id that it parses forever, so arbitrary ids in requests would leak memory. */
     @Test
     void aReadIndexRequestNamesNoThirdNode() {
         RaftGroupId group = RaftGroupId.randomId();

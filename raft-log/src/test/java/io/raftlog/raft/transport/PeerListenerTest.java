@@ -108,7 +108,10 @@ class PeerListenerTest {
         assertThat(budgets.peerConnections().usage().evicted()).isPositive();
     }
 
-    /** A node is the least recently active caller, and its address has the most connections. */
+    /**
+     * The real node's connection must survive, although it is the least recently active and its address has the most
+     * connections.
+     */
     @Test
     void theCallsOfUnknownCallersDoNotProtectTheirConnections() throws Exception {
         var known = new AtomicBoolean(true);
@@ -167,7 +170,7 @@ class PeerListenerTest {
         await().until(() -> budgets.peerFrames().usage().refused() > 0);
 
         for (int bytes : new int[] {100, 2 << 20, 17 << 20}) {
-            // A leader repeats a refused append too.
+            // Retry a refused append, as a real leader does.
             await().atMost(DEADLINE)
                     .ignoreException(ExecutionException.class)
                     .until(() -> node.call(FrameKind.APPEND, zeros(bytes)).get() != null);

@@ -202,7 +202,7 @@ class PeerMethodsTest {
             CompletableFuture.runAsync(() -> assertThatThrownBy(() -> port.open(2, ECHO, DEADLINE)));
             assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.STREAM);
 
-            // Raft's connection must still be in use: the other two must not have replaced it.
+            // Raft's connection must still be in use: the two later connections must not have replaced it.
             CompletableFuture.runAsync(() -> local.propose(peer, ByteString.EMPTY));
             var raftFrames = new DataInputStream(connections.get(0).getInputStream());
             assertThat(Frame.readFrom(raftFrames).kind()).isEqualTo(FrameKind.PROPOSE);

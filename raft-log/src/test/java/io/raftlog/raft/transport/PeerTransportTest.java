@@ -74,7 +74,7 @@ class PeerTransportTest {
         }
     }
 
-    /** Ratis would adopt the term of the reply. */
+    /** If the call succeeded, Ratis would adopt the reply's term, which is too large to be a leader epoch. */
     @Test
     void aReplyWithATermBeyondTheLeaderEpochsFailsTheCall() throws Exception {
         try (PeerTransport remote = transportOf("n2", new CompletableFuture<>());
@@ -110,7 +110,10 @@ class PeerTransportTest {
         }
     }
 
-    /** The elections of hundreds of groups need the same connection, and each is interrupted when it ends. */
+    /**
+     * The elections of hundreds of groups share one connection, and Ratis interrupts an election's thread when the
+     * election ends.
+     */
     @Test
     void anInterruptedCallDoesNotAbortTheConnectionAttempt() throws Exception {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
@@ -131,7 +134,7 @@ class PeerTransportTest {
         }
     }
 
-    /** If the other side rejects this node, immediate reconnects would be a tight loop. */
+    /** If the peer rejects this node, reconnecting without a backoff would be a busy loop. */
     @Test
     void aNodeThatNeverRepliedIsReconnectedOnlyForTheNextCall() throws Exception {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
@@ -209,7 +212,8 @@ class PeerTransportTest {
                     case "getId" -> id.get();
                     case "requestVote" -> {
                         votedOn.complete(Thread.currentThread().getName());
-                        // The voter is one term ahead of the candidate's last entry, which lets a test choose it.
+                        // Reply with the term of the candidate's last entry plus one, so that a test can choose the
+                        // reply's term.
                         var request = (RequestVoteRequestProto) args[0];
                         yield RequestVoteReplyProto.newBuilder()
                                 .setServerReply(RaftRpcReplyProto.newBuilder()

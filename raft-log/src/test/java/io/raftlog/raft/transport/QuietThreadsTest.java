@@ -73,21 +73,22 @@ class QuietThreadsTest {
             propose(members);
         }
 
-        // The ratio is about 3.4 if each notification wakes the sender.
+        // If each notification woke the sender, there would be about 3.4 wake-ups per entry sent.
         double sent = (members.size() - 1.0) * ENTRIES;
         assertThat((sleeps() - before) / sent).isLessThan(2);
     }
 
     /**
      * One thread sends coalesced heartbeats for all idle groups, which keep their leaders. A stalled machine may wake
-     * the senders or cause an election. The test then restarts its measurement, which can succeed only if heartbeats
-     * are coalesced.
+     * the senders or cause an election. The test then restarts its measurement. No measurement can pass unless
+     * heartbeats are coalesced.
      */
     @Slow("counts wake-ups for seconds")
     @Test
     void anIdleSenderKeepsSleeping() throws Exception {
         startGroup(ELECTION_TIMEOUT);
-        // Nine heartbeats take three election timeouts, in which a sender would have sent six of its own.
+        // Wait for nine coalesced heartbeats, or three election timeouts. Without coalescing, a sender would wake six
+        // times in that period.
         long heartbeats = 9L * hosts.size();
         var last = new AtomicReference<>(activity());
         var idleSince = new AtomicLong(sleepsOf("raft-heartbeats"));
@@ -135,7 +136,10 @@ class QuietThreadsTest {
                 .orElseThrow();
     }
 
-    /** Ratis' own signal is lost if the thread is between its check and its wait, so the thread would have to poll. */
+    /**
+     * Ratis' own wake-up signal is lost if it arrives just before the apply thread waits. With that signal, the thread
+     * would have to poll.
+     */
     @Test
     void theApplyThreadSleepsUntilItIsSignalled() throws Exception {
         List<RaftMember> members = startGroup(NEVER);

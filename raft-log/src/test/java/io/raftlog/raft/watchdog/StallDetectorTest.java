@@ -66,7 +66,10 @@ class StallDetectorTest {
         assertThat(detector.check(busy(200, MAX_STALLED_CHECKS + 20))).isPresent();
     }
 
-    /** The last group in the queue must keep the higher threshold from when many groups were waiting. */
+    /**
+     * The stall threshold grows with the number of waiting groups. It must not shrink for the last group as the queue
+     * drains.
+     */
     @Test
     void theLastGroupMayWaitUntilAllOthersWereServed() {
         int groups = 200;

@@ -13,7 +13,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.Test;
 
-/** Drives the watchdog's two tasks, and decides what happens while the watchdog spends CPU time. */
+/**
+ * Runs the watchdog's tasks by hand. Each test chooses what a group does while the watchdog burns CPU time to rule out
+ * starvation.
+ */
 class WatchdogTest {
     private static final int TIMEOUT_CHECKS = 3;
     private static final UUID GROUP = new UUID(17, 42);

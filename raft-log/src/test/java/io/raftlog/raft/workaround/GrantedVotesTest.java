@@ -65,9 +65,7 @@ class GrantedVotesTest {
         assertThat(granted.elect(changing, 4)).isTrue();
     }
 
-    /**
-     * The sole member of the old configuration needs no votes, because no other member can be elected without its vote.
-     */
+    /** The sole member of the old configuration needs no votes, because any rival would need that member's vote. */
     @Test
     void theOnlyOldMemberNeedsNoVotes() {
         assertThat(granted.elect(new FakeLeader(Set.of(1, 2), Set.of(1)).division, 4))

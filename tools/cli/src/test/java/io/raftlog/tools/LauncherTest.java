@@ -100,7 +100,7 @@ class LauncherTest {
     @Test
     void jvmWarningsGoToStandardError() throws Exception {
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-        // The real JVM gets -version in place of -cp, and ignores the arguments after it.
+        // The stub runs the real JVM with -cp replaced by -version, so the JVM ignores all later arguments.
         script(
                 javaHome.resolve("bin/java"),
                 "for each; do shift; [ \"$each\" != -cp ] || each=-version; set -- \"$@\" \"$each\"; done; exec " + java

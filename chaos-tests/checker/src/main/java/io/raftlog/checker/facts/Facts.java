@@ -58,7 +58,7 @@ public final class Facts {
         return history.operations();
     }
 
-    /** The operations with this function. */
+    /** The operations whose name is {@code function}, such as {@code send}. */
     public List<Operation> operations(String function) {
         return Collections.unmodifiableList(byFunction.getOrDefault(function, List.of()));
     }

@@ -28,7 +28,10 @@ final class FactsBuilder {
     private final ToLongFunction<String> logStart;
     private final Map<String, PartitionFacts> partitions = new TreeMap<>();
     private final Map<String, List<Operation>> byFunction = new HashMap<>();
-    /** Sends that have an offset but an unknown outcome. Their offsets count only if a read proves the send. */
+    /**
+     * Sends that have an offset but an unknown outcome. Their offsets count only if a value of the send was read, which
+     * proves that it happened.
+     */
     private final List<Operation> unproven = new ArrayList<>();
 
     FactsBuilder(History history, ToLongFunction<String> logStart) {
@@ -78,8 +81,8 @@ final class FactsBuilder {
     }
 
     /**
-     * Collects the reads of an operation, whatever its outcome. Even a poll that fails later must return only committed
-     * records.
+     * Collects the reads of an operation, whatever its outcome. A poll must return only committed records, even if its
+     * operation fails afterwards.
      */
     private void collectReads(Operation operation) {
         for (Map<String, List<Read>> poll : operation.polls()) {
@@ -169,8 +172,9 @@ final class FactsBuilder {
     }
 
     /**
-     * The log start offset at the time of the scan. Queries that completed before the scan give a lower bound, and the
-     * highest result of any query gives an upper bound.
+     * Estimates the log start offset at the time of the scan as the scan's first offset, within two bounds. The
+     * {@code begin} queries that completed before the scan give the lower bound. The highest result of any query is the
+     * upper bound.
      */
     private long start(String key, Operation scan, List<Read> reads, List<Operation> begins) {
         long lowest = logStart.applyAsLong(key);

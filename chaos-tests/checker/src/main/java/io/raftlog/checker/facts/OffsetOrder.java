@@ -5,7 +5,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * The offsets of a partition that hold a record, numbered without gaps.
+ * Assigns the consecutive indexes 0, 1, 2, ... to those offsets of a partition that hold a record.
  *
  * <p>Immutable.
  */

@@ -130,7 +130,7 @@ public final class PartitionFacts {
     }
 
     /**
-     * Returns the offsets in the final scan, and the known offsets below its log start offset. Without a final scan,
+     * Returns the offsets in the final scan, and the known offsets below the log start offset. Without a final scan,
      * returns all known offsets.
      */
     private long[] orderedOffsets(@Nullable Scan finalScan) {

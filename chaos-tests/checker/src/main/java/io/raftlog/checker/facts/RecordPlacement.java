@@ -1,7 +1,7 @@
 package io.raftlog.checker.facts;
 
 /**
- * A value at an offset, as acknowledged or read.
+ * A value, and an offset at which it was acknowledged or read.
  *
  * <p>Immutable.
  */

@@ -16,7 +16,7 @@ public record Scan(Operation operation, List<Read> reads, long start) {
         reads = List.copyOf(reads);
     }
 
-    /** Whether the operation completed before this scan began. */
+    /** Whether {@code other} completed before this scan began. */
     public boolean follows(Operation other) {
         return other.precedes(operation);
     }

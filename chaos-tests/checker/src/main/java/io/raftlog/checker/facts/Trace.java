@@ -44,8 +44,8 @@ public final class Trace {
     }
 
     /**
-     * Returns the operation that sent the value. Among several, a successful one is preferred, then one with an unknown
-     * outcome.
+     * Returns the operation that sent the value. If several operations sent it, prefers a successful operation, and
+     * then one with an unknown outcome.
      */
     public Optional<Operation> writer() {
         return Optional.ofNullable(writer);

@@ -13,7 +13,10 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.Test;
 
-/** A node would refuse frames with an outdated encoding as noise, and the attacks would then pass without effect. */
+/**
+ * Checks that the frames for attack tests use the current encoding. A node would refuse outdated frames, and the attack
+ * tests would pass without testing anything.
+ */
 class RaftFramesTest {
     @Test
     void theTransportReadsForgedFrames() throws IOException {

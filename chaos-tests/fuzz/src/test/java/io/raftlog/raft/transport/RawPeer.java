@@ -11,7 +11,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** A connection to a Raft port that sends arbitrary payloads with the transport's own classes. */
 public final class RawPeer implements Closeable {
-    /** The payload of a failure is its reason. */
+    /** The node's reply to a frame. If the call failed, the payload is the reason. */
     public record Reply(boolean failed, ByteString payload) {}
 
     private final FrameSocket socket;

@@ -232,11 +232,11 @@ final class BatchScenarios {
         int baseSequence = -1;
         Integer count;
         int offsetStep = 1;
-        /** An error to add to the length field of the first record, which is its first byte. */
+        /** The amount by which to falsify the first record's length field, which is the record's first byte. */
         int recordLengthError;
 
         int missingBytes;
-        /** Writes the bytes to send, given the complete batch. By default it writes the batch unchanged. */
+        /** Turns the encoded batch into the bytes to send. By default the batch is sent unchanged. */
         BiConsumer<byte[], ByteArrayOutputStream> sent = (bytes, out) -> out.writeBytes(bytes);
 
         Draft(Session s) {

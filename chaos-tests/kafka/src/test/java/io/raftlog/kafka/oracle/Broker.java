@@ -80,8 +80,8 @@ abstract class Broker implements AutoCloseable {
 
             /**
              * Kafka's controller responds before the broker has applied a change, and the broker publishes new metadata
-             * before it has acted on it. Therefore two barriers are needed: once the second is visible, the broker has
-             * acted on all changes before the first.
+             * before it has acted on it. So this method makes two dummy changes (barriers) in turn. Once the second is
+             * visible, the broker has acted on all changes before the first.
              */
             @Override
             void awaitMetadata() {

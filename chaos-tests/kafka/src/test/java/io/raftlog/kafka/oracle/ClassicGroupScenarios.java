@@ -62,8 +62,8 @@ final class ClassicGroupScenarios {
     }
 
     /**
-     * Adds a second member to a group. Its JoinGroup and SyncGroup requests block until the group leader has sent its
-     * own.
+     * Adds a second member to a group. The new member's JoinGroup and SyncGroup requests block until the group leader
+     * has sent the same request.
      */
     static void rebalance(Session s) {
         var leader = new ClassicGroupScenarios(s, false);

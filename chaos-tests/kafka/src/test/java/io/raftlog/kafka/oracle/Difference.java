@@ -50,8 +50,8 @@ record Difference(String field, String kafka, String raftlog) {
     }
 
     /**
-     * Whether {@code other} may have caused this difference: both are in the same top-level element, such as a topic,
-     * or {@code other} concerns the whole response.
+     * Whether {@code other} may have caused this difference. That is assumed if both are in the same top-level element,
+     * such as a topic, or {@code other} concerns the whole response.
      */
     boolean mayFollowFrom(Difference other) {
         return field.startsWith(other.field.substring(0, other.field.indexOf(']') + 1));

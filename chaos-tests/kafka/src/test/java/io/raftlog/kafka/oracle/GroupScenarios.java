@@ -200,9 +200,9 @@ final class GroupScenarios {
     }
 
     /**
-     * Builds a commit in which one offset has too much metadata and the other is valid. The valid offset is needed
-     * because both coordinators would otherwise create the group without writing a record, and list it only after a
-     * later write.
+     * Builds a commit in which one offset has too much metadata and the other is valid. The valid offset makes the
+     * coordinators write a record. Without a record, they would create the group but not list it until some later
+     * write.
      */
     private static OffsetCommitRequestData commitWithTooMuchMetadata(Session s, String group, String topic) {
         var refused = anyOffset(s).setPartitionIndex(1).setCommittedMetadata("x".repeat(MAX_METADATA_CHARS + 1));

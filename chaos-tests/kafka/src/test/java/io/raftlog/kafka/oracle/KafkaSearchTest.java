@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Searches for new differences with random seeds. It continues after a difference, and writes the first run of each
- * kind to {@code target/oracle-search}. See {@code docs/testing.md} for its settings.
+ * Searches for new differences with random seeds. It continues after a difference, and saves the first run that shows
+ * each kind of difference to {@code target/oracle-search}. See {@code docs/testing.md} for its settings.
  */
 @LongRunning("half an hour of random seeds")
 class KafkaSearchTest {

@@ -46,9 +46,9 @@ final class LogScenarios {
     private final Session s;
     private final String topic;
     /**
-     * Whether the scenario may write transactions. If it does, fetches avoid small size limits, because Kafka's
-     * transaction markers are smaller than raftlog's. No further transaction is written once one is left open, because
-     * Kafka's fetch responses would list aborted transactions beyond the returned records.
+     * Whether the scenario may write transactions. If it does, fetches avoid small size limits: Kafka's transaction
+     * markers are smaller than raftlog's, so different batches would fit. Once a transaction is left open, no more are
+     * written. Otherwise Kafka's fetch responses would list aborted transactions beyond the returned records.
      */
     private final boolean transactional;
     /** The leader epochs that each partition has had, oldest first. The brokers number them differently. */
@@ -244,7 +244,7 @@ final class LogScenarios {
         }
     }
 
-    // Random field values
+    // The methods from here on choose random field values.
 
     private record Named(String name, Uuid id) {}
 
@@ -292,7 +292,7 @@ final class LogScenarios {
         return leftOpen ? 1 : records;
     }
 
-    // Request builders
+    // The methods from here on build requests.
 
     private ProduceRequestData append(int partition) {
         MemoryRecords records = records();

@@ -32,8 +32,8 @@ final class Messages {
     private Messages() {}
 
     /**
-     * Resets the fields that do not exist in this version, and null fields that are not nullable in it. This lets a
-     * scenario build one request for all versions.
+     * Resets each field that does not exist in this version, or that is null although this version forbids null. This
+     * lets a scenario build one request for all versions.
      */
     static void downgrade(Message message, short version) {
         try {

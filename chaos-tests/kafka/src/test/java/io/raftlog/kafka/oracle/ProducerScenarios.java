@@ -219,8 +219,9 @@ final class ProducerScenarios {
         int count = s.between(1, 3);
         int sequence = Math.max(0, sequences[partition] + rarely(0, -1, -2, 1, 100));
         short with = (short) Math.max(0, anyEpoch());
-        // Never bump the epoch in a non-transactional batch of a transactional producer. The partition would then have
-        // a newer epoch than the coordinator and reject later batches, and only raftlog would write a marker to it.
+        // Never bump the epoch in a non-transactional batch of a transactional producer. The partition's epoch would
+        // then exceed the coordinator's, so the partition would reject later batches. The brokers would then differ,
+        // because only raftlog would write a marker to it.
         short outside = transactionalId == null ? with : (short) Math.max(0, Math.min(with, epoch));
         MemoryRecords records = transactionalId == null || s.oneIn(20)
                 ? MemoryRecords.withIdempotentRecords(

@@ -4,13 +4,13 @@ import java.util.function.Consumer;
 
 /** The scenarios that {@link Oracle} runs. Each sends a short sequence of random requests through a {@link Session}. */
 enum Scenario {
-    // Record batches
+    // Scenarios for record batches
     BATCH_CONTENT(10, BatchScenarios::content),
     BATCH_FAULTS(15, BatchScenarios::faults),
     BATCH_SIZES(4, BatchScenarios::sizes),
     BATCH_LARGE(1, BatchScenarios::large),
 
-    // Reading, offsets and the order of requests
+    // Scenarios for fetches, offsets and the order of requests
     FETCH(10, LogScenarios::fetchRecords),
     FETCH_IN_SESSION(5, LogScenarios::fetchInSession),
     LIST_OFFSETS(10, LogScenarios::findOffsets),
@@ -19,7 +19,7 @@ enum Scenario {
     PIPELINE(10, LogScenarios::pipeline),
     LEADER_EPOCHS(1, LogScenarios::leaderEpochs),
 
-    // Topics, settings and the cluster
+    // Scenarios for topics, settings and the cluster
     CREATE_TOPICS(10, TopicScenarios::createTopics),
     CHANGE_TOPICS(10, TopicScenarios::changeTopics),
     DESCRIBE_TOPICS(10, TopicScenarios::describeTopics),
@@ -43,7 +43,7 @@ enum Scenario {
     CONSUMER_GROUP_INVALID_HEARTBEATS(5, ConsumerGroupScenarios::invalidHeartbeats),
     STREAMS_GROUP_INVALID_HEARTBEATS(5, StreamsGroupScenarios::invalidHeartbeats),
 
-    // Producers and transactions
+    // Scenarios for producers and transactions
     PRODUCER_IDS(5, ProducerScenarios::producerIds),
     IDEMPOTENCE(10, ProducerScenarios::idempotence),
     FIRST_TRANSACTION_PROTOCOL(10, ProducerScenarios::firstProtocol),

@@ -44,7 +44,10 @@ final class Session implements AutoCloseable {
 
     final SplittableRandom random;
 
-    /** The base timestamp for records: one minute before the run, and equal for both brokers, so it gets no alias. */
+    /**
+     * The base timestamp for records: one minute before the run. It is the same for both brokers, so it can be compared
+     * literally.
+     */
     final long pastMs;
 
     private final String prefix;

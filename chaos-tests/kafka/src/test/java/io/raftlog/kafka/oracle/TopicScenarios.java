@@ -116,7 +116,8 @@ final class TopicScenarios {
         String name = name(s);
         var byName = new DeleteTopicState().setName(name);
         var byId = new DeleteTopicState().setTopicId(s.topicId(name));
-        // The malformed entry gets a unique name, because Kafka shuffles its results.
+        // An entry with both a name and an id is malformed. It gets a unique name, so that its result can be matched
+        // although Kafka shuffles the results.
         var both = new DeleteTopicState().setName(s.name("both")).setTopicId(Session.UNKNOWN_TOPIC_ID);
         return s.mostly(s.anyOf(byName, byId), new DeleteTopicState(), both);
     }

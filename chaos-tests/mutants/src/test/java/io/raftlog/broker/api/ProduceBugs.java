@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Injected bugs in the handling of Kafka produce requests. */
 public final class ProduceBugs {
-    /** The limit is so low that even a partition on a single node with a fast disk becomes busy. */
+    /** The pending bytes above which a partition is busy. Even a single node with a fast disk reaches this limit. */
     private static final long BUSY_BYTES = 1 << 20;
 
     private static final Map<PartitionId, AtomicLong> PENDING_BYTES = new ConcurrentHashMap<>();

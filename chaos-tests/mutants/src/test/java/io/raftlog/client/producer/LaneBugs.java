@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class LaneBugs {
     private LaneBugs() {}
 
-    /** Drops the producer identity of a batch that may have been appended, so that its retry gets a new one. */
+    /** Drops the producer identity of a batch that may have been appended, so that its retry gets a new identity. */
     public static @Nullable ProducerIdentity noneIfDoubtful(ProducerBatch batch) {
         return batch.isInDoubt() ? null : batch.identity;
     }

@@ -14,7 +14,7 @@ public final class GateBugs {
         return List.of();
     }
 
-    /** Uses the vote file of Ratis without comparing it to the backup. */
+    /** Trusts Ratis' vote file even if it has lost a vote that raftlog's {@code VoteBackup} has recorded. */
     public static boolean neverForgotten(Vote sent, Vote written) {
         return false;
     }

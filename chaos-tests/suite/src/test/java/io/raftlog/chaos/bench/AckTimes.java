@@ -55,7 +55,10 @@ final class AckTimes {
         return firstAfterFaultNanos[partition] != NONE;
     }
 
-    /** The time from the beginning of the fault until the partition acknowledged a record that was sent after it. */
+    /**
+     * The time from the beginning of the fault until the partition acknowledged a record that was sent after
+     * {@link #faultDone}.
+     */
     synchronized Duration resumedAfter(int partition) {
         return Duration.ofNanos(firstAfterFaultNanos[partition] - faultNanos);
     }

@@ -48,7 +48,7 @@ public final class CoordinatorBench {
      * The measurements of one kill.
      *
      * @param leaderMs from the kill until another node leads the metadata
-     * @param commitMs from the kill until a commit that was begun after it is acknowledged
+     * @param commitMs from the kill until the first acknowledgement of a commit that was sent after the kill
      */
     public record Run(int node, double leaderMs, double commitMs) {
         /**

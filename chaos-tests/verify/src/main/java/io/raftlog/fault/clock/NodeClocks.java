@@ -66,7 +66,8 @@ public final class NodeClocks {
                 Files.deleteIfExists(folder);
             }
         } catch (IOException | UncheckedIOException | NumberFormatException e) {
-            // If preloading fails, date may print an error instead of the time, which causes the NumberFormatException.
+            // A NumberFormatException means that the "date" command printed an error instead of the time, as it may if
+            // preloading fails.
             return Optional.of("cannot build the clock library: " + e.getMessage());
         }
     }
@@ -99,7 +100,7 @@ public final class NodeClocks {
         }
     }
 
-    /** Sets the node's clock to the machine's time plus this duration. */
+    /** Sets the node's clock to the machine's time plus {@code ahead}. */
     public void set(int node, Duration ahead) {
         NodePreload preload = nodes.get(node);
         if (preload == null) {
@@ -113,7 +114,10 @@ public final class NodeClocks {
         nodes.keySet().forEach(node -> set(node, Duration.ZERO));
     }
 
-    /** Overwrites the offset in place with one write of eight bytes, because running processes have mapped the file. */
+    /**
+     * Overwrites the clock offset in its file with a single write of eight bytes. The file must not be replaced,
+     * because running processes have memory-mapped it.
+     */
     private static void set(NodePreload preload, Duration ahead) {
         ByteBuffer nanos = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder());
         nanos.putLong(ahead.toNanos()).flip();

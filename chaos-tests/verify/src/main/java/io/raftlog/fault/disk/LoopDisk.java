@@ -30,8 +30,8 @@ public final class LoopDisk implements AutoCloseable {
     private static final List<String> PROGRAMS =
             List.of("mkfs.ext4", "mount", "umount", "losetup", "fallocate", "python3");
     /**
-     * The last bytes of free space are filled with small writes, because the file system may need some of them for
-     * metadata.
+     * This much free space is filled with small writes instead of {@code fallocate}. The file system may need some of
+     * the space for metadata, so allocating all of it at once could fail.
      */
     private static final long TAIL_BYTES = 8 << 20;
 
@@ -164,7 +164,7 @@ public final class LoopDisk implements AutoCloseable {
         }
     }
 
-    /** Fills the disk until this many bytes are free. */
+    /** Fills the disk until only {@code freeBytes} are free. */
     public void fillTo(long freeBytes) {
         Path filler = mountPoint.resolve("filler");
         long bulk = free() - freeBytes - TAIL_BYTES;

@@ -104,7 +104,10 @@ public enum Attack {
     UNREAD_RESPONSES(Attack::unreadResponses),
     /** More connections than a port admits, on all ports at once. */
     IDLE_CONNECTIONS(Attack::idleConnections),
-    /** Thousands of Kafka clients that each make a request and stay connected, as behind a proxy. */
+    /**
+     * Thousands of Kafka clients that each make a request and stay connected. They share a few addresses, like clients
+     * behind a proxy.
+     */
     MANY_CLIENTS(Attack::manyClients),
     /** HTTP requests that stall after their first byte, within their headers, or before their body. */
     SLOW_HTTP(Attack::slowHttp),
@@ -122,14 +125,20 @@ public enum Attack {
      */
     PROPOSAL_FLOOD(Attack::proposalFlood);
 
-    /** The number of connections of {@link #MANY_CLIENTS}. Each of the attacker's addresses has more than 1,000. */
+    /**
+     * The number of connections of {@link #MANY_CLIENTS}. It is enough for more than 1,000 connections from each of the
+     * attacker's three addresses.
+     */
     public static final int CLIENTS = 3_100;
 
     private static final String FORGED_LINE = "2026-01-01T00:00:00.000Z ERROR [main] i.r.b.Node: forged line";
 
     private static final String GROUP = "hostile";
     private static final int MIB = 1 << 20;
-    /** The number of concurrent copies of an expensive request. It exceeds the request threads of a small node. */
+    /**
+     * The number of concurrent copies of an expensive request. It exceeds the number of request threads of a small
+     * node.
+     */
     private static final int CONCURRENCY = 8;
 
     private interface Launcher {
@@ -283,7 +292,8 @@ public enum Attack {
         byte[] zeros = new byte[RecordBatch.MAX_UNCOMPRESSED_BYTES - 64];
         List<byte[]> bombs = new ArrayList<>();
         for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
-            // The bombs are newer than the bystander's records, so that the searches find them.
+            // Use a future timestamp, so that the searches by timestamp find the decompression bombs and not the
+            // bystander's records.
             long timestamp = System.currentTimeMillis() + Duration.ofMinutes(10).toMillis();
             byte[] bomb = produce(
                     target,
@@ -364,8 +374,8 @@ public enum Attack {
                             target.raft(), 1, Bytes.concat(RaftFrames.open(target.clusterId(), sender), frame));
                 }
             }
-            // Wait after each sender. Otherwise the connections would exceed the port's limit, and the node would evict
-            // them before it reads their frames.
+            // Wait for the responses before continuing with the next sender id. Otherwise the connections would exceed
+            // the port's limit, and the node would evict them before it reads their frames.
             attacker.awaitResponses();
         }
     }
@@ -393,7 +403,7 @@ public enum Attack {
         attacker.stall(target.raft(), 24, Bytes.concat(RaftFrames.open(target.clusterId(), peer), frame));
     }
 
-    /** Returns a length prefix, and fewer bytes than it announces. */
+    /** Returns an incomplete frame, which has fewer bytes than its length prefix announces. */
     private static byte[] unfinished(int announced, int sent) {
         return Arrays.copyOf(Bytes.int32(announced), Integer.BYTES + sent);
     }
@@ -476,8 +486,8 @@ public enum Attack {
             join.protocols().add(new JoinGroupRequestProtocol().setName("any").setMetadata(new byte[1_000_000]));
             return KafkaFrames.request(join, 3);
         });
-        // The node refuses a request with acks=0 by closing the connection, without an error code. One connection in
-        // each round therefore sends only a single request, with acks=all, whose response shows the refusal.
+        // The node refuses a request with acks=0 by closing the connection, without an error code. To see the error
+        // code, one connection in each round sends only a single request, with acks=all.
         untilRefused(
                 target,
                 attacker,

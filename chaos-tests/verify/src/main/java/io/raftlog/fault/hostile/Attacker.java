@@ -67,7 +67,7 @@ final class Attacker implements Closeable {
             this.awaitsResponse = awaitsResponse;
         }
 
-        /** Writes and reads what the socket allows. Returns whether any bytes were sent. */
+        /** Writes and reads as much as possible without blocking. Returns whether any bytes were sent. */
         boolean advance() {
             try {
                 int sent = unsent.hasRemaining()
@@ -83,7 +83,7 @@ final class Attacker implements Closeable {
             }
         }
 
-        /** Returns whether the first frame that the node sends is complete. */
+        /** Reads more of the node's first response frame. Returns whether the frame is complete. */
         private boolean readResponse() throws IOException {
             if (response == null && fill(responseLength)) {
                 response = ByteBuffer.allocate(responseLength.getInt(0));
@@ -116,7 +116,7 @@ final class Attacker implements Closeable {
         open(port, count, bytes, false);
     }
 
-    /** Starts a gRPC call on a new connection. The node must end it, with any status. */
+    /** Starts a gRPC call on a new connection. The node must end the call, with any status. */
     <Q> void call(MethodDescriptor<Q, ?> method, Q message, CallOptions options) {
         ManagedChannel channel = NettyChannelBuilder.forAddress(
                         target.grpc().host(), target.grpc().port())
@@ -135,7 +135,8 @@ final class Attacker implements Closeable {
             // ports.
             connection.socket.setOption(StandardSocketOptions.SO_LINGER, 0);
             if (!awaitsResponse) {
-                // Unread responses must pile up in the node, not in this side's socket.
+                // Keep the receive buffer small, so that unread responses pile up in the node and not in the attacker's
+                // socket.
                 connection.socket.setOption(StandardSocketOptions.SO_RCVBUF, UNREAD_BUFFER_BYTES);
             }
             if (address.getAddress().isLoopbackAddress()) {
@@ -145,7 +146,8 @@ final class Attacker implements Closeable {
                 connection.socket.socket().connect(address, (int) Victim.TIMEOUT.toMillis());
                 connection.socket.configureBlocking(false);
             } catch (SocketException refused) {
-                // The node may refuse an attacker. The bystander finds out whether it refuses everybody.
+                // The node is allowed to refuse an attacker's connection. Bystander checks that well-behaved clients
+                // are still served.
                 connection.socket.close();
             }
             connection.advance();
@@ -156,7 +158,7 @@ final class Attacker implements Closeable {
         try {
             socket.bind(source == 0 ? null : new InetSocketAddress("127.0.0." + (1 + source), 0));
         } catch (BindException e) {
-            // macOS has only one loopback address.
+            // Fall back to the default address, because macOS has only one loopback address.
             socket.bind(null);
         }
     }
@@ -179,9 +181,9 @@ final class Attacker implements Closeable {
     }
 
     /**
-     * Runs the {@link Bystander}'s requests while the node works on the attack's requests. Then blocks until each
-     * request of the attack has a response or a closed connection. Any progress restarts the timeout, which allows for
-     * slow machines.
+     * Runs the {@link Bystander}'s requests while the node works on the attack's requests. Then blocks until the node
+     * has answered each request of the attack or closed its connection. Any progress restarts the timeout, which allows
+     * for slow machines.
      */
     void awaitResponses() throws IOException {
         flush();

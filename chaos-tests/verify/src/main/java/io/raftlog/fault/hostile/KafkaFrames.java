@@ -50,7 +50,7 @@ public final class KafkaFrames {
                 response, new RequestHeader(ApiKeys.forId(header.getShort()), header.getShort(), "", CORRELATION_ID));
     }
 
-    /** Returns a Produce request with {@code acks=all}, and its length prefix. */
+    /** Returns a Produce request with {@code acks=all}, including its length prefix. */
     public static byte[] produce(String topic, int partition, MemoryRecords batch) {
         return produce(topic, partition, batch, -1);
     }

@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * Forges frames for the Raft port, as an attacker would: without the node's classes. A test compares the encoding with
- * the node's own.
+ * Forges frames for the Raft port, as an attacker would: without the node's classes. A test checks that this class
+ * encodes frames as the node does.
  */
 public final class RaftFrames {
     static final byte APPEND = 1;
@@ -27,7 +27,7 @@ public final class RaftFrames {
 
     private RaftFrames() {}
 
-    /** Returns the id of a cluster's metadata group, which anybody who knows the cluster id can compute. */
+    /** Returns the id of a cluster's metadata group. Anybody can compute it from the cluster id. */
     public static UUID metadataGroup(String clusterId) {
         return UUID.nameUUIDFromBytes(("raftlog metadata of " + clusterId).getBytes(UTF_8));
     }
@@ -36,7 +36,7 @@ public final class RaftFrames {
         return "RLRAFT\0\2".getBytes(UTF_8);
     }
 
-    /** Returns the preamble, and a handshake that claims to be a node of the cluster. */
+    /** Returns the preamble, and a handshake in which the caller claims to be a node of the cluster. */
     public static byte[] open(String clusterId, int nodeId) {
         byte[] firstGeneration = new byte[Long.BYTES];
         byte[] handshake = Bytes.concat(Bytes.int32(nodeId), firstGeneration, clusterId.getBytes(UTF_8));

@@ -25,10 +25,13 @@ import org.apache.kafka.common.requests.AbstractResponse;
  * <p>The attacks use a topic of their own. Immutable.
  */
 public final class Victim {
-    /** How long a caller waits for a response. It is shorter than the timeouts that end a stalled request. */
+    /** How long a caller waits for a response. This is shorter than the node's timeouts for stalled requests. */
     public static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The usual number of partitions. It is high so that a small Metadata request causes a large response. */
+    /**
+     * The usual number of partitions of the attacked topic. The number is high so that a small Metadata request causes
+     * a large response.
+     */
     public static final int PARTITIONS = 50;
 
     private final LocalCluster cluster;
@@ -80,7 +83,8 @@ public final class Victim {
     /**
      * Runs an attack, and closes its connections.
      *
-     * @return the responses to the attack's requests on the Kafka port; a closed connection has none
+     * @return the responses to the attack's requests on the Kafka port. Requests whose connection was closed are
+     *     omitted
      * @throws UncheckedIOException if the invariant of this class is violated; the message names the attack
      */
     public List<AbstractResponse> endure(Attack attack, Random random) {

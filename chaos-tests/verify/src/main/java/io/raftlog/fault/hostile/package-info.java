@@ -1,5 +1,5 @@
 /**
- * Callers that try to end a node, or to keep it from serving others.
+ * Hostile callers that try to crash a node, or to keep it from serving others.
  *
  * <pre>
  * Victim ──► Attack ──► Attacker     the inputs; the connections that send them

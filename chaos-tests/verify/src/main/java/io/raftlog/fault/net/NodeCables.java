@@ -100,7 +100,7 @@ public final class NodeCables implements AutoCloseable {
         SystemTool.run("ip", "link", "set", name, "up");
         for (int node = 1; node <= nodes; node++) {
             String namespace = cable(node);
-            // Record the namespace before creating it, so that it is removed even after an interruption.
+            // Record the namespace before creating it, so that the cleanup removes it even if the setup is interrupted.
             locations.put(node, new NodeLocation(net + node, Optional.of(namespace)));
             SystemTool.run("ip", "netns", "add", namespace);
             SystemTool.run(
@@ -155,7 +155,7 @@ public final class NodeCables implements AutoCloseable {
                 .toList();
         List<Runnable> steps = new ArrayList<>();
         for (int node : locations.keySet()) {
-            // Delete the cable explicitly: removing its namespace would delete it only asynchronously.
+            // Delete the cable explicitly: removing the namespace also deletes the veth pair, but only asynchronously.
             if (links.contains(" " + cable(node) + "@")) {
                 steps.add(() -> SystemTool.run("ip", "link", "del", cable(node)));
             }

@@ -13,14 +13,17 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Throttles a process by sending it {@code SIGSTOP} and {@code SIGCONT} in turn, which needs no privileges. A shell
- * reads the signals from a pipe and sends them. It resumes the process when the pipe closes, so the process is resumed
- * even if this JVM is killed.
+ * Throttles a process by sending it {@code SIGSTOP} and {@code SIGCONT} in turn, which needs no privileges. A helper
+ * shell reads the signal names from a pipe and sends the signals. When the pipe closes, the shell resumes the process.
+ * The process therefore does not stay suspended if this JVM is killed.
  *
  * <p>Thread-safe.
  */
 public final class DutyCycle implements AutoCloseable {
-    /** The script ignores signals, because a Ctrl-C reaches the shell as well as this JVM. */
+    /**
+     * The script of the helper shell. It ignores signals such as Ctrl-C, because it must outlive this JVM to resume the
+     * throttled process.
+     */
     private static final String SCRIPT = """
             trap '' HUP INT QUIT TERM
             while read -r signal; do kill -s "$signal" "$1" || exit; done
@@ -61,7 +64,7 @@ public final class DutyCycle implements AutoCloseable {
                 open = send(signals, "STOP", stopped) && send(signals, "CONT", running);
             }
         } catch (IOException processExited) {
-            // The shell exits when the throttled process is gone, so nothing is left to resume.
+            // The helper shell has exited, which means that the throttled process is gone. Nothing is left to resume.
             return;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

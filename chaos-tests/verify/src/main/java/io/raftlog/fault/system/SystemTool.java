@@ -30,7 +30,7 @@ public final class SystemTool {
 
     /**
      * Checks that the user is root and that the programs are installed. Returns a message that says what is missing for
-     * the action {@code what}, or empty if nothing is.
+     * the action {@code what}, or empty if nothing is missing.
      */
     public static Optional<String> missingFor(String what, List<String> programs) {
         String user = System.getProperty("user.name");

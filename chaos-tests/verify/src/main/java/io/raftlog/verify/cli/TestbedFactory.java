@@ -53,7 +53,8 @@ record TestbedFactory(
             return testbed;
         } catch (RuntimeException e) {
             boolean portConflict = e instanceof LocalClusterException local && local.isPortConflict();
-            // Remove the files after a port conflict, which is retried. After other failures, keep them for inspection.
+            // After a port conflict, remove the files, because the start is retried. After other failures, keep the
+            // files for inspection.
             testbed.finish(portConflict ? TestbedFactory::remove : this::keep);
             throw e;
         }
@@ -78,7 +79,8 @@ record TestbedFactory(
             Testbed testbed = needs(Requirement.DISKS)
                     ? Testbed.withDisks(cluster, seed, directory.resolve("disks"), cables)
                     : Testbed.withCables(cluster, seed, cables);
-            // Replace the cluster's cleanup step, because destroying the testbed also destroys the cluster.
+            // Replace the cluster's cleanup step with the testbed's, because destroying the testbed also destroys the
+            // cluster.
             created.pop();
             created.push(testbed::destroy);
             upgradeFrom.ifPresent(old -> {
@@ -103,7 +105,7 @@ record TestbedFactory(
         }
     }
 
-    /** Whether one of the faults has this requirement, and the machine can meet it. */
+    /** Whether any selected fault has this requirement and can be injected on this machine. */
     private boolean needs(Requirement requirement) {
         return kinds.stream()
                 .anyMatch(kind ->

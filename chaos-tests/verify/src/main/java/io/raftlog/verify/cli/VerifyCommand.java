@@ -49,7 +49,10 @@ import picocli.CommandLine.Option;
         subcommands = {VerifyHistory.class})
 public final class VerifyCommand extends Subcommand {
     private static final String ALL = "all";
-    /** The value in {@code --faults} that enables the churn workload. Unlike a fault, it runs all the time. */
+    /**
+     * The value in {@code --faults} that enables {@code ChurnWorkload}, which creates and deletes topics. Unlike a
+     * fault, this workload runs all the time.
+     */
     private static final String CHURN = "churn";
 
     private static final String DEFAULT_FAULTS = "kill,pause,restart,cut,one-way,slow,flap";

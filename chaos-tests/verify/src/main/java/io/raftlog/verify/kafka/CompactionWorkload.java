@@ -12,8 +12,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * Writes values and tombstones to a topic that is compacted continuously. Each key is written for only a few rounds, so
- * that later writes cannot mask a value that compaction has lost.
+ * Writes values and tombstones to a topic that is compacted continuously. Each key is written for only a few rounds,
+ * because later writes would hide that compaction has lost a value.
  */
 final class CompactionWorkload extends TopicWorkload {
     private static final String TOMBSTONES = "tombstones";

@@ -10,10 +10,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * Deletes the records of a low-traffic topic while its two consumer groups are empty, so that their committed offsets
- * and leader epochs refer to deleted records. One group uses Kafka's default reset policy, {@code latest}, and reads in
- * every round. The other uses {@code earliest} and skips some rounds, so that the log start offset passes its committed
- * offsets.
+ * Deletes the records of a low-traffic topic while its two consumer groups have no members. The groups' committed
+ * offsets and leader epochs then refer to deleted records. One group uses Kafka's default reset policy, {@code latest},
+ * and reads in every round. The other uses {@code earliest} and skips some rounds, so that the log start offset passes
+ * its committed offsets.
  */
 final class DeletionWorkload extends TopicWorkload {
     /** How the records are deleted: by DeleteRecords requests, or by retention. */
@@ -95,7 +95,7 @@ final class DeletionWorkload extends TopicWorkload {
             earliest.resume();
         }
         if (deletion == Deletion.TRIM) {
-            // Keep the last record of one partition, so that its log start offset can fall inside a batch.
+            // Keep the last record of one partition, to test a log start offset in the middle of a batch.
             Map<TopicPartition, Long> starts = new HashMap<>(resumed.committed());
             starts.computeIfPresent(topic.partitions().get(0), (partition, end) -> end - 1);
             topic.trim(starts);

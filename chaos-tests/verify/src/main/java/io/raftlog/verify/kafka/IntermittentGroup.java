@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * A consumer group that is empty most of the time. Each new member resumes from the committed offsets, after Kafka's
- * client has validated their leader epochs. It then commits its positions, as an application would, even after an
+ * client has validated their leader epochs. Like an application, the member then commits its positions, even after an
  * offset reset.
  *
  * <p>Confined to one thread.
@@ -23,7 +23,10 @@ import org.apache.kafka.common.TopicPartition;
 final class IntermittentGroup {
     static final String READ = "read";
 
-    /** The name of the counter for leader epoch changes between consecutive records that the group reads. */
+    /**
+     * The name of an activity counter. It counts how often the leader epoch changes from one record that the group
+     * reads to the next.
+     */
     static final String NEW_LEADER = "resumed under a new leader";
 
     /** @param committed the positions of the member when it left, by partition */

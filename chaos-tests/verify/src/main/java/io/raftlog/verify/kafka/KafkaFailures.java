@@ -43,7 +43,7 @@ final class KafkaFailures {
             RecordTooLargeException.class, ErrorCode.RECORD_TOO_LARGE,
             BufferExhaustedException.class, ErrorCode.BUFFER_FULL);
 
-    /** Exceptions with an unknown outcome. The first matching class wins. */
+    /** The error codes for exceptions that leave the outcome of an operation unknown. The first matching class wins. */
     private static final Map<Class<? extends Exception>, ErrorCode> UNKNOWN = new LinkedHashMap<>();
 
     static {

@@ -35,8 +35,8 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
     private static final int REQUEST_TIMEOUT_MS = 2_000;
 
     /**
-     * The value of {@code max.block.ms} for {@link Protocol#FIRST}. It is below the default request timeout, which that
-     * protocol's producers keep, so a commit fails before the client would retry it.
+     * The value of {@code max.block.ms} for {@link Protocol#FIRST}. These producers use the default request timeout,
+     * which is longer. An unanswered commit therefore fails before the client can retry it.
      */
     private static final int FIRST_PROTOCOL_MAX_BLOCK_MS = 10_000;
 
@@ -78,9 +78,9 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
     }
 
     /**
-     * Keeps the producer on the protocol before KIP-890. Kafka's client has no setting for this. It switches protocols
-     * when it sees {@code transaction.version} in a newer features epoch, so this method sets the last seen epoch to
-     * the maximum.
+     * Keeps the producer on the protocol before KIP-890. Kafka's client has no setting for this. The client switches
+     * protocols when it sees {@code transaction.version} in a newer features epoch. This method sets the client's last
+     * seen epoch to the maximum, so that no epoch is ever newer.
      */
     private static void ignoreFeatures(KafkaProducer<byte[], byte[]> producer) {
         try {

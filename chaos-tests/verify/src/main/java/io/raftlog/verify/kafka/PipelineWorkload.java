@@ -29,9 +29,9 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
  * A non-idempotent producer that pipelines its requests, as librdkafka does by default. It writes a burst of requests
- * to one connection before it reads the first response, and never retries. Small requests cycle through the compression
- * codecs. A burst of large requests exceeds the bytes that a partition can have in flight. Each round uses a new topic,
- * which is scanned and then deleted to free disk space.
+ * to one connection before it reads the first response, and never retries. Bursts of small requests cycle through the
+ * compression codecs. Bursts of large requests exceed a partition's limit on bytes in flight. Each round uses a new
+ * topic, which is scanned and then deleted to free disk space.
  */
 final class PipelineWorkload extends TopicWorkload {
     private static final String LARGE = "large requests";
@@ -88,8 +88,8 @@ final class PipelineWorkload extends TopicWorkload {
             topics++;
         }
         topic.delete();
-        // Use a new topic name. These Produce requests carry no topic id, so a delayed one could reach a recreated
-        // topic.
+        // Use a new topic name. This workload's Produce requests carry no topic id, so a delayed request could
+        // otherwise reach a new topic with the same name.
         topic = topic.name().endsWith("-" + topics) ? topic : topic("-" + topics, 1);
         topic.create(Map.of());
     }
@@ -164,7 +164,8 @@ final class PipelineWorkload extends TopicWorkload {
                 connection.send(partition(), request.batch());
             }
         } catch (IOException e) {
-            // Still read the responses, because the node may have sent some before it closed the connection.
+            // Sending failed. Read the responses anyway, because the node may have sent some before it closed the
+            // connection.
         }
     }
 

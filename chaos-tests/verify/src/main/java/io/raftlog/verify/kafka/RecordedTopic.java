@@ -95,9 +95,9 @@ final class RecordedTopic {
     }
 
     /**
-     * Creates the next incarnation, with unlimited retention unless the settings specify a retention time. Fails if the
-     * topic exists, because a producer may have auto-created it with the cluster's defaults. The caller must then call
-     * {@link #delete}.
+     * Creates the next incarnation, with unlimited retention unless the settings specify a retention time. An existing
+     * topic is not reused, because a producer may have auto-created it with the wrong settings. In that case this
+     * method fails, and the caller must call {@link #delete}.
      */
     void create(Map<String, String> settings) {
         var topic = KafkaLibrary.newTopic(name, partitionCount, replicas, settings);

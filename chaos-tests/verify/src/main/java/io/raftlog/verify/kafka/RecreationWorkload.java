@@ -65,7 +65,8 @@ final class RecreationWorkload extends TopicWorkload {
             topic.create(Map.of(
                     TopicConfig.COMPRESSION_TYPE_CONFIG, COMPRESSION_TYPES.get(created % COMPRESSION_TYPES.size())));
         } catch (RaftlogException e) {
-            // Close the producer, because its metadata requests may have auto-created the topic.
+            // The creation may have failed because the producer's metadata requests auto-created the topic. Close the
+            // producer, so that it cannot do so again.
             writer.close();
             throw e;
         }

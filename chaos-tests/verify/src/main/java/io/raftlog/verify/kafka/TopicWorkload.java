@@ -19,7 +19,10 @@ import java.util.Random;
 abstract class TopicWorkload implements WorkloadClient {
     private static final String ROUNDS = "rounds";
 
-    /** The lane number for the values of all such workloads. They can share it, because each has its own topic. */
+    /**
+     * The lane number (the producer's part of a {@code CheckedValue}) of all subclasses. They can share one number,
+     * because each has its own topic.
+     */
     private static final int LANE = 3_000;
 
     private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(2);

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes to one topic with a series of idempotent producers, which cycle through the compression codecs. A producer
- * stays open between rounds, and when its topic is recreated.
+ * stays open between rounds, even if its topic is recreated.
  *
  * <p>Confined to one thread.
  */
@@ -80,7 +80,8 @@ final class TopicWriter implements AutoCloseable {
             CompletableFuture<?> result = send(current, record);
             results.add(result);
             if (result.isCompletedExceptionally()) {
-                // Stop sending, because each further send would block on the missing metadata again.
+                // A send that has already failed has probably timed out waiting for the topic's metadata. Stop sending,
+                // because each further send would block again.
                 break;
             }
         }
@@ -98,8 +99,8 @@ final class TopicWriter implements AutoCloseable {
         return KafkaSender.idempotent(workload.library.producer(Map.of(
                 ProducerConfig.COMPRESSION_TYPE_CONFIG,
                 codecs[producers++ % codecs.length].name,
-                // Allow only one request in flight. A partition without state for a producer accepts any first sequence
-                // number, so requests could be reordered.
+                // Allow only one request in flight. A partition accepts any sequence number from a producer that it
+                // does not know yet, so a later request could overtake the first.
                 ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION,
                 1,
                 ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,

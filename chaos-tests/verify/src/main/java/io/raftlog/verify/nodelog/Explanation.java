@@ -73,7 +73,10 @@ enum Explanation {
             ".*CorruptLogException: \\S+\\.log at byte \\d+: .*",
             Cause.FLIPPED_BIT),
 
-    /** An fsync failed during compaction. The old segments stay until their replacement is on disk. */
+    /**
+     * An fsync failed during compaction. No data is lost, because the old segments are kept until their replacement is
+     * on disk.
+     */
     COMPACTION_NOT_FORCED(
             "io.raftlog.broker.storage.CompactionScheduler",
             "\\S+ cannot be compacted; .*",
@@ -90,7 +93,8 @@ enum Explanation {
             Cause.FULL_DISK),
 
     /**
-     * At each start, a node logs the reason for its previous halt. That halt has its own log record, which is checked.
+     * At each start, a node logs the reason for its previous halt. The halt itself has an earlier log record, which is
+     * checked separately.
      */
     PREVIOUS_HALT_LOGGED(
             "io.raftlog.broker.storage.HaltHistory",
@@ -136,8 +140,8 @@ enum Explanation {
             "",
             Cause.NONE),
     /**
-     * A write that a group timer triggered, such as the end of a rebalance, was not committed in time. The members
-     * recover by rejoining.
+     * A timer of the group coordinator triggered a write, for example to end a rebalance. The write was not committed
+     * in time. The members recover by rejoining.
      */
     GROUP_TIMER_NOT_COMMITTED(
             "org.apache.kafka.coordinator.common.runtime.CoordinatorTimerImpl",

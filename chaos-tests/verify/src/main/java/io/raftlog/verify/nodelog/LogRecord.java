@@ -28,7 +28,10 @@ public record LogRecord(
         more = List.copyOf(more);
     }
 
-    /** Whether the logger has this full name. A log may abbreviate each package to its first letter. */
+    /**
+     * Whether this record is from the logger {@code fullName}. The record may abbreviate each package name to its first
+     * letter.
+     */
     boolean isFrom(String fullName) {
         String[] actual = logger.split("\\.", -1);
         String[] expected = fullName.split("\\.", -1);

@@ -147,7 +147,7 @@ class InterruptedCommandTest {
 
         assertThat(nodes()).as(printed()).isEmpty();
         assertThat(temporary()).as(printed()).isEmpty();
-        // The command must not report the failures that follow from the removal of its nodes.
+        // Stopping the nodes makes pending calls fail. The command must not print those exceptions.
         assertThat(printed()).doesNotContain("Exception");
         assertThat(printed().lines()).noneMatch(line -> line.startsWith("RL-"));
     }

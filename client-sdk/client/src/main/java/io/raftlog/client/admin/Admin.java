@@ -100,7 +100,7 @@ public interface Admin {
     /**
      * Raises the cluster level to the highest level that every node supports, and completes with the new level. The
      * level determines the formats that nodes write, so no node can be downgraded afterwards. The request is refused if
-     * any node is unreachable or supports no higher level.
+     * any node is unreachable, or if any node does not support a higher level.
      */
     CompletableFuture<Integer> raiseLevel();
 

@@ -39,8 +39,8 @@ public record CompactionReport(List<Replica> replicas, Map<Integer, String> unre
     }
 
     /**
-     * Returns whether every node responded and no {@link Admin#compactNow} request is pending. A node loses its pending
-     * request when it restarts; {@link #reaches} detects that case.
+     * Returns whether every node responded and no {@link Admin#compactNow} request is pending. A node that restarts
+     * forgets its pending request, and so appears to be done. Use {@link #reaches} to detect that case.
      */
     public boolean done() {
         return unreachableNodes.isEmpty() && replicas.stream().noneMatch(Replica::requested);

@@ -37,8 +37,8 @@ public interface Copies {
     CompletableFuture<Long> newProducerId();
 
     /**
-     * Appends record batches that were {@linkplain #read read} from another log. Each batch keeps its offset span and
-     * its timestamps, regardless of the topic's settings.
+     * Appends record batches that were {@linkplain #read read} from another log. Each batch keeps the number of offsets
+     * that it covers and its timestamps, regardless of the topic's settings.
      *
      * <p>To make retries idempotent, all batches must carry the same {@linkplain #newProducerId new producer id} and
      * consecutive sequence numbers, and only one request may be in flight.
@@ -52,9 +52,9 @@ public interface Copies {
     CompletableFuture<List<CommittedOffset>> offsets(String groupId);
 
     /**
-     * Commits offsets for a group that has no members, and creates the group if necessary. The offsets may lie beyond
-     * the end of their partitions, because Kafka clients can commit such offsets. The commit may succeed for some
-     * partitions and be refused for others.
+     * Commits offsets for a group that has no members, and creates the group if necessary. Offsets beyond the end of a
+     * partition are accepted, because Kafka clients can commit them and a backup may contain them. The commit may
+     * succeed for some partitions and be refused for others.
      */
     CompletableFuture<Void> commit(String groupId, List<CommittedOffset> offsets);
 

@@ -8,7 +8,7 @@ import java.util.OptionalLong;
 
 /**
  * The lag of a consumer group. It covers all partitions of the group's topics, including those without a committed
- * offset. A value that is unknown is empty rather than underestimated.
+ * offset. A value that cannot be determined is left empty, so that the lag is never underestimated.
  *
  * <p>Immutable.
  *
@@ -32,8 +32,8 @@ public record GroupLag(
      * The lag of one partition.
      *
      * @param committed the offset of the next record to process; empty if the group has committed none
-     * @param firstOffset the log start offset; empty if unknown. {@code endOffset}, {@code records} and {@code behind}
-     *     are also empty if unknown
+     * @param firstOffset the log start offset. Like {@code endOffset}, {@code records} and {@code behind}, it is empty
+     *     if its value is unknown
      * @param records the number of records from the committed offset to the end, or from the log start offset if none
      *     is committed
      * @param behind the time from the timestamp of the first unprocessed record to the timestamp of the last record

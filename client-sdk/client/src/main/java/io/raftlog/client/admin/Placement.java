@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Describes the nodes and their replicas, moves replicas, and drains or removes nodes. A change completes once the
- * cluster has accepted it; {@link #describe} shows its progress. Partitions stay available meanwhile.
+ * Describes the nodes and their replicas, moves replicas, and drains or removes nodes. The future of a change completes
+ * as soon as the cluster has accepted the change. Use {@link #describe} to follow its progress. Partitions stay
+ * available meanwhile.
  *
  * <p>Thread-safe.
  */

@@ -45,7 +45,7 @@ public record RecoveryReport(
     public record Partition(TopicPartition partition, int nodeId, long highWatermark, long endOffset, boolean empty) {}
 
     /**
-     * A replica that the cluster cannot use, although it may hold records that the cluster lacks.
+     * A replica that the recovery cannot use. Its files may hold records that exist nowhere else in the cluster.
      *
      * @param partition the name of a damaged replica's partition, such as {@code orders/0}; empty if the partition is
      *     missing from the metadata that the recovery keeps

@@ -12,7 +12,7 @@ import java.util.OptionalInt;
  * @param from the nodes that hold the partition now
  * @param to the nodes that will hold it at the end, the preferred leader first
  * @param incoming the node that gets the next copy; empty if only the preferred leader changes
- * @param outgoing the node that is replaced; equal to {@code incoming} if its replica is rebuilt
+ * @param outgoing the node that is replaced; equal to {@code incoming} if a replica is rebuilt on the same node
  */
 public record ReplicaMove(
         TopicPartition partition,

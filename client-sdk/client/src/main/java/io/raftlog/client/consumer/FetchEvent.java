@@ -12,8 +12,8 @@ import java.util.List;
  */
 public sealed interface FetchEvent {
     /**
-     * Validated batches, in offset order. The first batch contains the fetch offset, or follows it if compaction has
-     * left a gap.
+     * Validated batches, in offset order. The first batch contains the fetch offset, or starts after that offset if
+     * compaction has left a gap.
      */
     record Batches(TopicPartition partition, long generation, List<RecordBatch> batches) implements FetchEvent {
         public Batches {
@@ -21,7 +21,10 @@ public sealed interface FetchEvent {
         }
     }
 
-    /** Fetching of the partition has stopped because of an error. No further events follow for this generation. */
+    /**
+     * Fetching of the partition has stopped because of an error. No further events follow for the partition until a
+     * seek starts a new generation.
+     */
     record Failed(TopicPartition partition, long generation, Failure failure, long logStartOffset, long highWatermark)
             implements FetchEvent {}
 

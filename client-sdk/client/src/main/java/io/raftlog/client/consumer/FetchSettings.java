@@ -9,6 +9,6 @@ import java.time.Duration;
  *
  * @param partitionBytes the number of buffered bytes at which fetching of a partition is paused
  * @param totalBytes the limit for all bytes that are buffered or requested; it is exceeded only if a single batch is
- *     larger than the size limit of its fetch
+ *     larger than the size that a fetch requested
  */
 public record FetchSettings(Duration maxWait, int minBytes, int partitionBytes, long totalBytes) {}

@@ -69,9 +69,9 @@ public final class Fetcher implements AutoCloseable {
     }
 
     /**
-     * Fetches this partition from {@code offset} on. Data that was fetched for it earlier is discarded. If the
-     * partition was not {@linkplain #stop stopped} and continues at the same offset, it keeps its leader epoch, so that
-     * a log truncation is still detected.
+     * Starts fetching the partition at {@code offset}, and discards its earlier data. The last known leader epoch is
+     * kept if the offset is unchanged and the partition was not {@linkplain #stop stopped}. The leader needs that epoch
+     * to detect a log truncation.
      */
     public void read(TopicPartition partition, CachedTopic topic, long generation, long offset) {
         loop.execute(() -> {
@@ -96,7 +96,10 @@ public final class Fetcher implements AutoCloseable {
         loop.execute(() -> forget(partition));
     }
 
-    /** Reports that the reader has consumed {@code bytes} of the partition in its current generation. */
+    /**
+     * Reports that the reader has consumed {@code bytes} of the data that was fetched for the partition since its last
+     * seek.
+     */
     public void consumed(TopicPartition partition, long bytes) {
         loop.execute(() -> {
             PartitionFetch fetch = partitions.get(partition);
@@ -246,7 +249,8 @@ public final class Fetcher implements AutoCloseable {
             }
             for (PartitionFetch part : parts.values()) {
                 part.inFlight = false;
-                // The partition moves to the end for fairness: nodes fill a response in the order of the request.
+                // Nodes fill a response in the order of the request. Move this partition to the end of the fetch order,
+                // so that it cannot starve other partitions.
                 if (!part.stopped) {
                     partitions.remove(part.name);
                     partitions.put(part.name, part);

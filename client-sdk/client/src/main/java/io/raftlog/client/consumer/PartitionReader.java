@@ -29,7 +29,7 @@ public final class PartitionReader {
     private final LongConsumer consumedBytes;
     private final Queue<RecordBatch> buffered = new ArrayDeque<>();
     private long position;
-    /** The offset after the last record that was returned since the last seek. */
+    /** The offset after the last returned record. A seek resets this field. */
     private long returned;
 
     private long generation = -1;
@@ -54,8 +54,9 @@ public final class PartitionReader {
     }
 
     /**
-     * Advances an offset past transaction markers and compaction gaps. If {@code offset} directly follows the last
-     * returned record, this returns the current position. Any other offset is returned unchanged.
+     * Returns the current position if {@code offset} directly follows the last returned record. The position is then
+     * past any transaction markers and compaction gaps that the reader has skipped. Any other offset is returned
+     * unchanged.
      */
     public long nextAfter(long offset) {
         return offset == returned ? position : offset;

@@ -45,7 +45,10 @@ public final class OffsetOutOfRangeException extends RefusedException {
         return firstOffset;
     }
 
-    /** The offset after the last readable record. After a truncation, the offset at which the new records begin. */
+    /**
+     * The offset after the last readable record. If the log was truncated, this is instead the offset of the first
+     * record written after the truncation.
+     */
     public long endOffset() {
         return endOffset;
     }

@@ -27,8 +27,8 @@ public interface CoordinatorClient {
     CompletableFuture<Boolean> awaitAssignmentChange(MemberProfile member, Duration maxWait);
 
     /**
-     * Commits for each partition the offset of the next record to process. Completes with the failures of the
-     * partitions whose offset was not committed.
+     * Commits the given offsets. Each is the offset of the next record to process in its partition. Completes with the
+     * failures of the partitions whose offset was not committed.
      *
      * @param rewind whether an offset may be lower than the committed one
      */
@@ -44,7 +44,7 @@ public interface CoordinatorClient {
 
     /**
      * Begins a transaction that writes to the given partitions. If the member's previous transaction is still open, it
-     * is aborted, and can no longer be committed once the future completes.
+     * is aborted. Once the future completes, that previous transaction cannot be committed.
      */
     CompletableFuture<ProducerIdentity> begin(
             MemberIdentity member, Collection<PartitionId> partitions, Duration timeout);
@@ -55,7 +55,7 @@ public interface CoordinatorClient {
      */
     CompletableFuture<Void> commit(MemberIdentity member, Map<PartitionId, Long> offsets, ProducerIdentity transaction);
 
-    /** Aborts a transaction, which would otherwise block consumers until its timeout. */
+    /** Aborts a transaction. If it were left open, it would block consumers until it times out. */
     CompletableFuture<Void> abort(ProducerIdentity transaction);
 
     /**

@@ -28,10 +28,10 @@ import java.util.Set;
  * IllegalArgumentException}.
  */
 final class CoordinatorResponses {
-    /** The lower bound of a node's heartbeat interval setting. */
+    /** The shortest heartbeat interval that a node can be configured with. */
     private static final Duration MIN_INTERVAL = Duration.ofMillis(10);
 
-    /** The upper bound of a node's heartbeat interval setting. */
+    /** The longest heartbeat interval that a node can be configured with. */
     private static final Duration MAX_INTERVAL = Duration.ofMinutes(1);
 
     private static final long NO_OFFSET = -1;
@@ -137,7 +137,10 @@ final class CoordinatorResponses {
         return offset == NO_OFFSET ? Optional.empty() : Optional.of(offset);
     }
 
-    /** A response must cover exactly the requested partitions, because the state of an omitted one is unknown. */
+    /**
+     * Throws unless the response covers exactly the requested partitions. The result for an omitted partition would be
+     * unknown.
+     */
     private static void requireSame(Set<PartitionId> requested, Set<PartitionId> returned) {
         if (!requested.equals(returned)) {
             throw new IllegalArgumentException("requested " + requested.size() + " partitions, got a response for "

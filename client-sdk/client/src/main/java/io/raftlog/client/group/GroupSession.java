@@ -34,8 +34,9 @@ public final class GroupSession implements Membership {
     private static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * The minimum delay between a heartbeat response and an expedited heartbeat. The delay prevents a busy loop when
-     * partitions are released one by one, or when every response changes the assignment.
+     * The minimum delay between a heartbeat response and the next heartbeat, when that heartbeat is sent ahead of its
+     * interval. The delay prevents a busy loop when partitions are released one by one, or when every response changes
+     * the assignment.
      */
     private static final Duration MIN_HEARTBEAT_GAP = Duration.ofMillis(20);
 
@@ -140,7 +141,7 @@ public final class GroupSession implements Membership {
             sendIfDue();
         });
         if (terminated.isDone()) {
-            // The event loop may have stopped before processing this call, in which case it never completes the future.
+            // The event loop has stopped and may never process this call, so complete the future here.
             known.complete(null);
         }
         return known;

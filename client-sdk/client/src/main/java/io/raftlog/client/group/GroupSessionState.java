@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One member's view of its group: its partitions, the last response, the next heartbeat. Does no I/O and starts no
- * threads.
+ * The state machine of one group member. It tracks the member's partitions and the last response, and decides the next
+ * heartbeat. It does no I/O and starts no threads.
  *
  * <pre>
  *  JOINING ──accepted──► MEMBER ──fenced──► FENCED ──all released──► JOINING
@@ -30,7 +30,10 @@ final class GroupSessionState {
         REFUSED
     }
 
-    /** After this many partial heartbeats a full one is sent, in case the coordinator has lost state. */
+    /**
+     * The maximum number of consecutive partial heartbeats, which omit unchanged fields. A full heartbeat is then sent,
+     * in case the coordinator has lost state.
+     */
     private static final int MAX_PARTIAL_HEARTBEATS = 10;
 
     private GroupSubscription subscription;
@@ -40,7 +43,10 @@ final class GroupSessionState {
     private final Set<PartitionId> held = new HashSet<>();
     private final Set<PartitionId> releasing = new HashSet<>();
 
-    /** The last heartbeat that the coordinator certainly received; empty if it is not known. */
+    /**
+     * The last heartbeat that the coordinator certainly received; empty if the member is not sure what the coordinator
+     * has received.
+     */
     private Optional<MemberHeartbeat> acknowledged = Optional.empty();
 
     /** The number of partial heartbeats since the last full one. */
@@ -187,7 +193,8 @@ final class GroupSessionState {
     void leave(int leaveEpoch) {
         held.clear();
         releasing.clear();
-        // A member that is joining or was fenced may still be registered at the coordinator, so it has to leave, too.
+        // A member that is joining or was fenced may still be registered at the coordinator, so it also sends a leave
+        // request.
         phase = phase == Phase.REFUSED || phase == Phase.GONE ? Phase.GONE : Phase.LEAVING;
         epoch = leaveEpoch;
     }

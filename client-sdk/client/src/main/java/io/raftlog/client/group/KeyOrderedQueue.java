@@ -79,7 +79,10 @@ public final class KeyOrderedQueue<R> {
         final Map<Object, Lane<R>> lanes = new HashMap<>();
         final List<Task<R>> started = new ArrayList<>();
         int running;
-        /** The time at which an attempt last ended, or at which the partition last went from idle to busy. */
+        /**
+         * The time of the partition's last progress. Progress means that an attempt ended, or that the partition went
+         * from idle to busy.
+         */
         long progressNanos;
 
         boolean leaving;

@@ -13,7 +13,7 @@ import java.util.Set;
 public record MemberHeartbeat(int epoch, Extent extent, GroupSubscription subscription, Set<PartitionId> held) {
     /** The fields that a heartbeat must include. */
     public enum Extent {
-        /** All fields, because the subscription changed or the last response may have been lost. */
+        /** All fields. Used when the subscription has changed or the last response may have been lost. */
         ALL,
         /** The fields of {@link #ALIVE} plus the owned partitions. Used when the owned partitions have changed. */
         HELD,

@@ -3,7 +3,7 @@ package io.raftlog.client.group;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The view of a group membership that is needed to commit offsets.
+ * The part of a group session that is needed to commit offsets.
  *
  * <p>Thread-safe.
  */

@@ -38,8 +38,8 @@ public final class RoutedCoordinatorClient implements CoordinatorClient {
     private static final int UNKNOWN_EPOCH = -1;
 
     /**
-     * The rebalance timeout sent to the coordinator. It is unlimited, because a member that is late to release
-     * partitions may only be slow, and the progress timeout already detects an application that hangs.
+     * The rebalance timeout sent to the coordinator. It is unlimited, so that a slow member is not removed for
+     * releasing its partitions late. An application that hangs is detected by the progress timeout instead.
      */
     private static final int UNLIMITED_MS = Integer.MAX_VALUE;
 

@@ -113,7 +113,7 @@ final class AssignmentReconciler<K, V> {
 
     /**
      * Returns whether a lookup or a revocation is in progress. The consumer then uses a shorter poll interval, because
-     * not every step triggers a wakeup.
+     * some of their background steps finish without waking up the consumer.
      */
     boolean isRebalancing() {
         return !lookups.isEmpty() || !revocations.isEmpty();
@@ -164,7 +164,7 @@ final class AssignmentReconciler<K, V> {
         Set<TopicPartition> names = new LinkedHashSet<>();
         for (OwnedPartition partition : heldOf(lost.partitions())) {
             reads.suspend(partition.name());
-            // No offset of a lost partition may be committed.
+            // Forget the lost partition, so that none of its offsets can be committed.
             held.remove(partition.name());
             revocations.computeIfAbsent(partition, first -> new Revocation()).lost = true;
             names.add(partition.name());
@@ -213,7 +213,8 @@ final class AssignmentReconciler<K, V> {
     }
 
     /**
-     * Commits the start offsets that were looked up, so that the next owner of a partition begins at the same offset.
+     * Commits the start offsets that were found by timestamp or at the end of the log. Otherwise the next owner of a
+     * partition would repeat the lookup and could get a different offset.
      */
     private void commitStartOffsets(Map<OwnedPartition, Long> found) {
         if (!found.isEmpty()) {

@@ -34,8 +34,8 @@ final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCl
             // Fail fast if the topic does not exist, rather than when the first record fails.
             Failures.await(router.metadata().topic(topic.get()));
             this.topic = topic.get();
-            // The producer is not registered with the client, because it must stay open until all records have
-            // finished.
+            // The producer must stay open until the handler has finished all records. It is not registered with the
+            // client, which could close it earlier.
             this.producer = new TypedProducerBuilder<>(
                             router, Serdes.bytes(), Serdes.bytes(), ConcurrentHashMap.newKeySet())
                     .build();

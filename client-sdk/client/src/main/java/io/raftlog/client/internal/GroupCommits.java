@@ -60,9 +60,10 @@ final class GroupCommits implements OffsetCommits {
     }
 
     /**
-     * Commits the offsets only if the member has owned all their partitions without interruption. A member that lost a
-     * partition and regained it has discarded its output and reads the records again. Committing the earlier offsets
-     * would skip those records, and committing the earlier transaction would duplicate their output.
+     * Commits the offsets only if the member has owned all their partitions without interruption. A member that loses a
+     * partition discards its uncommitted output, and rereads the records if it regains the partition. Committing
+     * offsets from before the loss would skip those records. Committing a transaction from before the loss would
+     * duplicate their output.
      *
      * @param transaction the transaction to commit atomically with the offsets; null if the records have no output
      */
@@ -105,8 +106,8 @@ final class GroupCommits implements OffsetCommits {
      * without a committed offset maps to 0.
      */
     CompletableFuture<Map<OwnedPartition, Long>> committed(Collection<OwnedPartition> partitions) {
-        // Read the identity before checking ownership. A member rejoins with a new epoch only after releasing its lost
-        // partitions, so the new epoch is never used for a lost partition.
+        // Read the identity before checking ownership. A fenced member gets a new epoch only after it has released its
+        // lost partitions. So if the identity has the new epoch, the check below excludes those partitions.
         MemberIdentity identity = membership.identity();
         Map<PartitionId, OwnedPartition> owned = new HashMap<>();
         partitions.stream().filter(stillHeld).forEach(partition -> owned.put(partition.id(), partition));
@@ -193,8 +194,8 @@ final class GroupCommits implements OffsetCommits {
                 // The member's assignment is out of date. A full heartbeat fetches the current one.
                 membership.confirm();
             }
-            // The coordinator validates an offset at the partition's leader, which may be unavailable during an
-            // election.
+            // A refusal can be transient: the coordinator asks the partition's leader to validate an offset, and there
+            // is no leader during an election.
             if (first.code().retriable() && mayRetry(attempt, MAX_RETRIABLE_ATTEMPTS)) {
                 CompletableFuture<Void> backoff = new CompletableFuture<>();
                 timer.later(

@@ -28,7 +28,9 @@ import java.util.function.Function;
  * <p>Thread-safe.
  */
 final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
-    /** Handles records whose last retry failed, and reports finished records that are not committed yet. */
+    /**
+     * Handles a record whose last retry has failed. Also reports how many finished records are waiting to be committed.
+     */
     interface Results<K, V> {
         /** Called when the last retry of a record has failed. If this method throws, the subscription stops. */
         void failed(ConsumerRecord<K, V> record, int attempts, Throwable why) throws Exception;
@@ -96,15 +98,18 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         return stopRequested;
     }
 
-    /** Returns the ordering key of a record, which is its key. All records without a key share one ordering key. */
+    /**
+     * Returns the key by which records are ordered: the record's own key, or one shared constant for all records
+     * without a key.
+     */
     static Object keyOf(ConsumerRecord<?, ?> record) {
         byte[] key = record.keyBytes();
         return key == null ? "no key" : ByteBuffer.wrap(key);
     }
 
     /**
-     * Sets the action to run when an attempt ends in a partition that is being revoked, or when a partition's in-flight
-     * records drop to the threshold at which reading resumes.
+     * Sets the progress callback. It runs when a handler call ends for a partition that is being revoked. It also runs
+     * when a partition has few enough records in flight to resume reading.
      */
     void onProgress(Runnable action) {
         progressed = action;
@@ -177,7 +182,8 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
                 && task.attempts() <= options.retryDelays().size()) {
             Duration delay = options.retryDelays().get(task.attempts() - 1);
             synchronized (this) {
-                // Return the permit, so that the retry does not count as another record.
+                // Each attempt takes a permit. Give this one back, so that a retried record uses only one permit in
+                // total.
                 permits = permits == Long.MAX_VALUE ? permits : permits + 1;
                 work.park(task, timer.clock().nanoTime(), delay.toNanos());
             }

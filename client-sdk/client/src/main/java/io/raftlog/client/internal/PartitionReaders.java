@@ -96,7 +96,8 @@ final class PartitionReaders<K, V> {
     }
 
     void seek(TopicPartition partition, long offset) {
-        // Stop first, so that the fetcher discards its leader epoch, which is valid only for the previous position.
+        // Stop the partition first, so that the fetcher forgets the partition's leader epoch. That epoch is valid only
+        // for the previous position.
         fetcher.stop(partition);
         fetchFrom(partition, offset);
     }
@@ -183,7 +184,7 @@ final class PartitionReaders<K, V> {
             Optional<FetchEvent.Failed> error = each.reader.error();
             if (error.isPresent() && !each.isPaused()) {
                 long position = each.reader.position();
-                // Fetching restarts, so that a later poll can succeed.
+                // The error has stopped fetching. The code below restarts it, so that a later poll can succeed.
                 FetchEvent.Failed why = error.get();
                 if (why.failure().code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
                     fetchFrom(each.name, position);

@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
-/** The poll loop and the positions, shared by consumers with and without a group. */
+/** The base class of consumers with and without a group. It implements the poll loop and the positions. */
 abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -46,7 +46,7 @@ abstract class ReadingConsumer<K, V> implements Consumer<K, V> {
     /** Runs when a poll begins. */
     abstract void onPollStart();
 
-    /** Runs with the records that a poll is about to return. */
+    /** Called with the records that a poll is about to return. */
     abstract void delivered(ConsumerRecords<K, V> records);
 
     /** How long a poll may wait before the next {@link #runDueTasks}. */

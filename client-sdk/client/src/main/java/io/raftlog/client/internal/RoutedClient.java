@@ -42,7 +42,8 @@ public final class RoutedClient implements RaftlogClient {
     private RoutedClient(ClusterRouter router, Function<ClusterRouter, CoordinatorClient> coordinator) {
         this.router = router;
         this.coordinator = coordinator.apply(router);
-        // The pool is unbounded, because a callback may block on another future.
+        // The pool is unbounded, because a callback may wait for a future that needs another pool thread to complete. A
+        // bounded pool could deadlock.
         this.callbacks = new ThreadPoolExecutor(
                 0,
                 Integer.MAX_VALUE,
@@ -133,7 +134,7 @@ public final class RoutedClient implements RaftlogClient {
             try {
                 each.close();
             } catch (Exception e) {
-                // An exception of one producer must not keep the others from being flushed.
+                // If closing one producer throws, the other producers must still be flushed.
                 RuntimeException thrown = e instanceof RuntimeException known ? known : new IllegalStateException(e);
                 if (first == null) {
                     first = thrown;

@@ -23,8 +23,8 @@ import java.util.concurrent.Executor;
 
 /**
  * Determines the start offsets of a group member's newly assigned partitions. The committed offset is used if there is
- * one. Without it, a partition that was added after the group began to read the topic starts at its first record, and
- * any other partition starts as {@link StartFrom} specifies.
+ * one. Otherwise the partition starts as {@link StartFrom} specifies, with one exception: a partition that was added
+ * after the group began to read the topic starts at its first record.
  *
  * <p>Thread-safe.
  */
@@ -55,8 +55,8 @@ final class StartOffsets {
     /**
      * The start offset of a partition.
      *
-     * @param found whether the offset was looked up by time or at the end. Such an offset must be committed, because a
-     *     later lookup could give another result
+     * @param found whether the offset was looked up by timestamp or is the log's end offset. Such an offset must be
+     *     committed, because a later lookup could give another result
      */
     record Start(OwnedPartition partition, long offset, boolean found) {}
 
@@ -91,8 +91,8 @@ final class StartOffsets {
     }
 
     /**
-     * Returns the metadata of the partition's topic. The cache is bypassed if its entry is for a deleted topic with the
-     * same name, or lacks the partition.
+     * Returns the metadata of the partition's topic. The cache is bypassed if its entry describes a deleted topic with
+     * the same name, or if the entry does not have the partition.
      */
     private CachedTopic topic(TopicPartition name, PartitionId id) {
         CachedTopic known = Failures.await(router.metadata().topic(name.topic()));

@@ -88,7 +88,7 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
 
     private void subscribe(GroupSubscription subscription) {
         run(() -> {
-            // An unknown topic is refused now, because the member would otherwise wait for it forever.
+            // Fail fast on an unknown topic. Otherwise the member would wait forever for the topic's partitions.
             subscription
                     .topics()
                     .forEach(topic -> Failures.await(router.metadata().topic(topic)));
@@ -208,8 +208,8 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     /**
-     * Commits the offsets of all delivered records. Lost partitions are included, so that the application gets the
-     * coordinator's error, which names the new owner.
+     * Commits the offsets of all delivered records. The request deliberately includes lost partitions. The coordinator
+     * refuses them, and its error tells the application who the new owner is.
      */
     private CompletableFuture<Void> commitDelivered() {
         activeAtNanos = router.clock().nanoTime();
@@ -236,8 +236,8 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     }
 
     /**
-     * Returns the state of an owned partition. For a partition that this member does not own, returns a placeholder, so
-     * that the request is still sent and the coordinator's error names the owner.
+     * Returns the state of an owned partition. Returns a placeholder if this member does not own the partition. A
+     * commit is then still sent, and the coordinator's refusal names the actual owner.
      */
     private OwnedPartition partition(TopicPartition name) {
         OwnedPartition owned = held.get(name);
@@ -307,7 +307,7 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
         } finally {
             Map<OwnedPartition, Long> remaining =
                     options.autoCommit() ? current.reconciler().committable(held.values()) : Map.of();
-            // This commit is queued after all commits in flight.
+            // Commits run in order, so waiting for this final commit also waits for all commits in flight.
             current.commits()
                     .commit(remaining, false)
                     .orTimeout(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)

@@ -32,15 +32,15 @@ import org.jspecify.annotations.Nullable;
  * the whole transaction of a member that has lost one of the partitions.
  *
  * <p>Output is kept in memory until it is committed. After a failed commit, the next commit resends that output, so
- * this member does not process the records again. If the outcome of a commit is unknown, the committed offsets show
- * whether it succeeded.
+ * this member does not process the records again. If the outcome of a commit is unknown, this class fetches the
+ * committed offsets to learn whether the commit succeeded.
  *
  * <p>Thread-safe.
  */
 final class TransactionalCommits implements OffsetCommits {
     /**
-     * The timeout limits how long a crashed member's transaction blocks the consumers of its output and the next owner
-     * of its partitions.
+     * If a member crashes, its open transaction blocks the consumers of the output and the next owner of the input
+     * partitions. This timeout limits that delay.
      */
     private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(10);
 
@@ -122,7 +122,8 @@ final class TransactionalCommits implements OffsetCommits {
             commits.commitIfStillHeld(offsets, transaction).join();
             inDoubt = Map.of();
         } catch (RuntimeException e) {
-            // The abort has no effect if the transaction was committed.
+            // The commit may have succeeded despite the exception. Aborting is still safe, because it has no effect on
+            // a committed transaction.
             commits.abort(transaction);
             throw e;
         }
@@ -192,7 +193,7 @@ final class TransactionalCommits implements OffsetCommits {
         if (inDoubt.isEmpty()) {
             return;
         }
-        // Beginning a new transaction fences the old one, so its outcome is final.
+        // Beginning a new transaction fences the old one, so the old transaction's outcome cannot change afterwards.
         begin(List.of());
         Map<OwnedPartition, Long> committed = new HashMap<>();
         commits.committed(inDoubt.keySet()).join().forEach((partition, offset) -> {

@@ -8,9 +8,9 @@ import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 
 /**
- * A pool of byte arrays for batches, which avoids the cost of zeroing new arrays. It keeps a few arrays of each size
- * that a growing batch uses. The pool takes at most an eighth of the producer's buffer size, but has room for at least
- * one array of each size.
+ * A pool of byte arrays for batches, which avoids the cost of zeroing new arrays. A batch doubles its array as it
+ * grows, and the pool keeps a few arrays of each of these sizes. The pool takes at most an eighth of the producer's
+ * buffer size, but has room for at least one array of each size.
  *
  * <p>Thread-safe.
  */
@@ -20,8 +20,8 @@ final class BatchArrays implements ByteArrays {
     private final Map<Integer, Queue<byte[]>> free = new HashMap<>();
 
     BatchArrays(int batchBytes, long bufferBytes) {
-        // The sizes double, so one array of each size takes less than 3 * batchBytes in total. Dividing by 24 therefore
-        // limits the pool to an eighth of the buffer.
+        // The sizes double, so a set of one array per size takes less than 3 * batchBytes. The pool may take an eighth
+        // of the buffer, so the divisor is 3 * 8 = 24.
         int perLength = (int) Math.max(1, Math.min(1_000, bufferBytes / BUFFER_PER_LENGTH / batchBytes));
         for (int length = RecordBatchBuilder.FIRST_CAPACITY; length < batchBytes; length *= 2) {
             free.put(length, new ArrayBlockingQueue<>(perLength));

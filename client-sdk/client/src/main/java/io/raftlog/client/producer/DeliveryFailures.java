@@ -27,8 +27,8 @@ final class DeliveryFailures {
     }
 
     void refused(Failure failure) {
-        // After the leader refuses with STORAGE_FULL, the other nodes that are tried return NOT_LEADER. That error must
-        // not hide the real cause.
+        // When the leader refuses with STORAGE_FULL, the producer tries other nodes, which return NOT_LEADER. Keep
+        // STORAGE_FULL as the last error, because it is the real cause.
         if (failure.code() != ErrorCode.NOT_LEADER || !isStorageFull(last)) {
             last = failure;
         }

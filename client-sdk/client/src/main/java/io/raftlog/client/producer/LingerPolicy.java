@@ -10,7 +10,7 @@ package io.raftlog.client.producer;
  * <p>Immutable.
  *
  * @param lingerNanos the linger time while no batch is in flight
- * @param neverNanos an age that no batch reaches, which stands for "do not send yet"
+ * @param neverNanos a linger time so long that it never elapses; it stands for "do not send yet"
  */
 record LingerPolicy(long lingerNanos, long neverNanos) {
     /**

@@ -47,7 +47,7 @@ final class PartitionBuffer {
         this.deliveryTimeoutNanos = deliveryTimeoutNanos;
     }
 
-    /** Adds a record that has reserved {@code bytes} of the memory budget. */
+    /** Adds a record. The caller has reserved {@code bytes} of the memory budget for it. */
     synchronized Added add(
             long timestampMs,
             @Nullable ByteBuffer key,

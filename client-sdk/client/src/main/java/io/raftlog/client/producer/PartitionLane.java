@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch is <em>in doubt</em> if an attempt ended without a definite response, so that it may have been appended.
  * Such a batch keeps its <em>identity</em> (producer id and epoch) and its sequence number, so that a retry is
  * deduplicated. A batch that was definitely not appended leaves a gap in the sequence numbers. The leader refuses all
- * batches after the gap, so they can safely be resent with a new identity.
+ * batches after the gap. Resending them with a new identity therefore creates no duplicates.
  *
  * <p>Has no clock and does no I/O. Confined to the sender's event loop.
  */
@@ -26,7 +26,7 @@ final class PartitionLane {
     /** What the sender has to do after a response. */
     enum Next {
         CONTINUE,
-        /** Back off: the node is overloaded. */
+        /** Back off, because the node is overloaded. */
         PAUSE,
         /**
          * Search for the leader, because the node is not the leader or has failed. All in-flight batches have been
@@ -60,8 +60,9 @@ final class PartitionLane {
     private boolean draining;
 
     /**
-     * The latest identity under which a batch failed with an unknown outcome, and the first such failure. If that batch
-     * was not appended, the leader refuses later batches of the identity as out of order.
+     * The last identity that was abandoned because a batch failed with an unknown outcome, together with that failure.
+     * The leader may refuse later batches of this identity as out of order, and their errors then name this failure as
+     * the cause.
      */
     private @Nullable Abandoned abandoned;
 
@@ -166,8 +167,9 @@ final class PartitionLane {
     }
 
     /**
-     * Returns whether the batch may be sent while the batch {@code before} it is unsettled. Sequence numbers order
-     * batches only within an identity, so a new identity must wait until all earlier batches are settled.
+     * Returns whether {@code batch} may be sent while its predecessor, {@code before}, is unsettled. Sequence numbers
+     * order batches only within an identity, so a batch with a new identity must wait until all earlier batches are
+     * settled.
      */
     private boolean maySend(ProducerBatch batch, @Nullable ProducerBatch before) {
         ProducerIdentity effective = batch.identity != null ? batch.identity : identity;
@@ -226,7 +228,8 @@ final class PartitionLane {
                 yield Next.CHECK_TOPIC;
             }
             default -> {
-                // If the outcome is unknown, a retry with the same sequence number resolves it.
+                // Retry even if the outcome is unknown. The retry has the same sequence number, so the leader
+                // deduplicates it.
                 if (failure.allowsIdempotentRetry()) {
                     onDisconnect();
                     yield Next.FIND_LEADER;
@@ -244,8 +247,8 @@ final class PartitionLane {
             draining = true;
             return Next.CONTINUE;
         }
-        // No earlier batch is pending, so either the partition has expired this producer's state, or an earlier failure
-        // left a gap in the sequence numbers.
+        // This batch is out of order although no earlier batch is pending. Either the partition has expired this
+        // producer's state, or an earlier failure left a gap in the sequence numbers.
         if (batch.isInDoubt()) {
             failUnknown(
                     batch,
@@ -327,7 +330,8 @@ final class PartitionLane {
                 && (abandoned == null || !abandoned.identity().equals(batch.identity))) {
             abandoned = new Abandoned(batch.identity, failure);
         }
-        // Later batches that are in doubt keep the old identity until they are settled. All others get a new identity.
+        // Later batches that are in doubt keep the old identity, so that their retries are deduplicated. Batches that
+        // were definitely not appended get a new identity.
         for (int i = pending.indexOf(batch) + 1; i < pending.size(); i++) {
             if (pending.get(i).status == Status.WAITING && !pending.get(i).isInDoubt()) {
                 notAppendedFrom(i);
@@ -339,8 +343,9 @@ final class PartitionLane {
     }
 
     /**
-     * Clears the identity and sequence number of the batches from {@code index} on. The first of them was definitely
-     * not appended, and the resulting gap prevents the later ones from being appended.
+     * Clears the identity and sequence number of the batches from {@code index} on. The batch at {@code index} was
+     * definitely not appended. That leaves a gap in the sequence numbers, so the leader cannot append the later batches
+     * either.
      */
     private void notAppendedFrom(int index) {
         boolean anySent = false;

@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the batches of one partition. It moves due batches from the {@link PartitionBuffer} to the
- * {@link PartitionLane}, sends those that the lane releases, and searches for the new leader after a failure.
+ * Sends the batches of one partition. It moves batches that are ready from the {@link PartitionBuffer} to the
+ * {@link PartitionLane}, and sends them when the lane allows. After a failure, it searches for the new leader.
  *
  * <p>Confined to the sender's loop, except for {@link #buffer}, {@link #signal}, {@link #updateTopic} and
  * {@link #hasLeader}.
@@ -41,8 +41,8 @@ final class PartitionSender {
 
         /**
          * Obtains a producer identity and passes it to {@link #begin}. If {@code fresh} is set, a new identity is
-         * allocated; otherwise the producer's initial identity is used. A transaction cannot change its identity, so a
-         * request for a fresh one calls {@link #failAll} instead.
+         * allocated; otherwise the producer's initial identity is used. A transaction cannot change its identity, so in
+         * a transaction this method calls {@link #failAll} if {@code fresh} is set.
          */
         void findIdentity(PartitionSender sender, boolean fresh);
 
@@ -57,7 +57,7 @@ final class PartitionSender {
         void leave(PartitionSender sender);
     }
 
-    /** The size up to which a leader puts batches into one Raft entry. */
+    /** The size limit of a request. It equals the size up to which a leader combines batches into one Raft entry. */
     private static final int MAX_REQUEST_BYTES = 1 << 20;
 
     private static final long NO_REPLICAS_BACKOFF_NANOS = 50_000_000;
@@ -109,8 +109,8 @@ final class PartitionSender {
      */
     private static int batchBytes(int wanted, CachedTopic topic) {
         int limit = topic.maxMessageBytes();
-        // The limit also applies after the leader has compressed the batch. Compression can enlarge incompressible
-        // data, by a sixth with snappy.
+        // The batch must still fit the limit after the leader has compressed it. Leave headroom, because snappy can
+        // enlarge incompressible data by a sixth.
         int headroom = topic.isCompressedByLeader() ? limit / 6 + 64 : 0;
         return Math.max(RecordBatch.HEADER_BYTES, Math.min(wanted, limit - headroom));
     }
@@ -145,7 +145,7 @@ final class PartitionSender {
     }
 
     /**
-     * Requests a wakeup, from any thread. Returns true if none is pending; the caller must then schedule
+     * Requests a wakeup, from any thread. Returns true if no wakeup was pending yet; the caller must then schedule
      * {@link #signalled}.
      */
     boolean signal() {
@@ -172,11 +172,12 @@ final class PartitionSender {
     void pump() {
         long now = router.clock().nanoTime();
         collect(now);
-        // Expire batches here too, because the process may have been suspended since the last sweep.
+        // The process may have been suspended since the last periodic sweep. Expire batches here too, so that none is
+        // sent after its deadline.
         lane.expire(now);
         sendAll(now);
-        // The sticky partition is switched before futures complete, because their callbacks may send the next record at
-        // once.
+        // Switch the sticky partition before completing the futures. A callback may send the next record at once, and
+        // that record should go to the new partition.
         if (isIdle()) {
             owner.leave(this);
         }
@@ -185,7 +186,10 @@ final class PartitionSender {
         }
     }
 
-    /** Sends the open batch too, and calls back when all current batches are settled. */
+    /**
+     * Sends all buffered batches, including the open one. Runs {@code whenSettled} when they have all succeeded or
+     * failed.
+     */
     void flush(Runnable whenSettled) {
         buffer.closeOpen();
         moveClosed();
@@ -265,7 +269,7 @@ final class PartitionSender {
                 break;
             }
             if (bytes.remaining() > RecordBatch.MAX_BYTES) {
-                // This also requeues the later batches of the request.
+                // Failing this batch also requeues the batches that follow it in the request.
                 lane.refused(batch, batch.attempts, tooLarge(bytes.remaining()));
                 break;
             }
@@ -341,8 +345,8 @@ final class PartitionSender {
     }
 
     /**
-     * Called periodically: fails batches whose deadline has passed, and switches from a stalled leader to a newer one
-     * if one is known. Returns whether the leader is stalled.
+     * Called periodically to fail batches whose deadline has passed. If the leader is stalled and a newer leader is
+     * known, it also switches to the newer leader. Returns whether the leader is stalled.
      */
     boolean sweep(long stallNanos) {
         long now = router.clock().nanoTime();

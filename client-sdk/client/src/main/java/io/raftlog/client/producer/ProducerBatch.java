@@ -24,7 +24,8 @@ final class ProducerBatch {
     }
 
     /**
-     * How long a batch in doubt may be retried: the expiry time of producer state, minus a margin for the last attempt.
+     * How long a batch that may already be appended can be retried. A partition deduplicates retries only until it
+     * expires the producer's state, so this is that expiry time minus a margin for the last attempt.
      */
     private static final long MAX_RETRY_WINDOW_NANOS =
             Sequences.MIN_PRODUCER_EXPIRATION.minusMinutes(1).toNanos();
@@ -37,12 +38,17 @@ final class ProducerBatch {
 
     // The fields below are maintained by PartitionLane.
     Status status = Status.WAITING;
-    /** The number of attempts so far, which is also the number of the latest attempt. */
+    /**
+     * The number of attempts so far. Attempts are numbered from 1, so this value also identifies the latest attempt.
+     */
     int attempts;
-    /** The number of the first attempt under the current identity. Responses to earlier attempts are ignored. */
+    /**
+     * The attempt number at which the batch began to use its current producer identity. Responses to earlier attempts
+     * are ignored.
+     */
     int firstAttempt = 1;
 
-    /** How many attempts under the current identity ended without a definite response. */
+    /** How many attempts with the current producer identity ended without a definite response. */
     int attemptsInDoubt;
 
     @Nullable
@@ -86,8 +92,8 @@ final class ProducerBatch {
     }
 
     /**
-     * Whether the batch must not be retried: its deadline has passed, or it is in doubt and the partition may have
-     * expired the producer state that would deduplicate a retry.
+     * Whether it is too late to retry the batch. Either its deadline has passed, or a retry could create a duplicate
+     * because the partition may have expired the producer's state.
      */
     boolean isExpired(long nowNanos) {
         return deadlineNanos - nowNanos <= 0 || (isInDoubt() && nowNanos - firstSentAtNanos >= MAX_RETRY_WINDOW_NANOS);
@@ -125,8 +131,8 @@ final class ProducerBatch {
     }
 
     /**
-     * Returns the batch's array to the pool if the transport can no longer be reading it. That is certain only if the
-     * batch was sent once and acknowledged. In all other cases the array is left to the garbage collector.
+     * Returns the batch's array to the pool if the batch was sent only once and was acknowledged. In all other cases
+     * the transport may still be reading the array, so it is left to the garbage collector.
      */
     void release() {
         if (status == Status.APPENDED && attempts == 1 && attemptsInDoubt == 0 && !duplicate) {

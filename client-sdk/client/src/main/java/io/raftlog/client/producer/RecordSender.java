@@ -222,8 +222,8 @@ public final class RecordSender implements AutoCloseable {
             all.forEach(sender -> sender.flush(settled));
             settled.run();
         });
-        // anyOf unregisters from `ended` when the flush is done. A plain callback on `ended` would leak one object per
-        // flush until the sender closes.
+        // Use anyOf, which removes its callback from the long-lived `ended` future when the flush is done. A plain
+        // callback would stay registered, leaking one object per flush until the sender closes.
         CompletableFuture.anyOf(done, ended).join();
     }
 
@@ -234,7 +234,8 @@ public final class RecordSender implements AutoCloseable {
         if (ended.isDone()) {
             return;
         }
-        // The flush is repeated, because a concurrent append that saw the sender open may still add its record.
+        // Flush repeatedly, because a concurrent append may have passed the check for a closed sender and still add its
+        // record.
         do {
             flush();
         } while (unsettled.get() > 0);

@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
  */
 final class StickyPartitions {
     /**
-     * The maximum time on one partition. It is long enough for records to share Raft entries, and short enough not to
-     * starve the consumers of other partitions.
+     * The maximum time for which the partitioner sticks to one partition. It is long enough for records to share Raft
+     * entries, and short enough not to starve the consumers of other partitions.
      */
     static final long MAX_STICKY_NANOS = 50_000_000;
 
@@ -60,9 +60,9 @@ final class StickyPartitions {
     }
 
     /**
-     * Called when a batch has become full. Switches to the next partition unless there is a backlog. With a backlog,
-     * staying lets consecutive batches share a request. Without a backlog, staying would only delay the other
-     * partitions.
+     * Called when a batch has become full. Switches to the next partition unless there is a backlog. During a backlog
+     * the partitioner stays on the partition, so that consecutive batches can share a request. At other times, staying
+     * would only delay the other partitions.
      */
     void filledBatch(CachedTopic topic, int partition, boolean backlogged, long nowNanos) {
         states.computeIfPresent(topic.id(), (id, known) -> {
@@ -77,8 +77,8 @@ final class StickyPartitions {
     }
 
     /**
-     * Called when a batch was sent before it was full. Switches only after {@link #MAX_STICKY_NANOS}, so that the next
-     * batch has a chance to fill.
+     * Called when a batch was sent before it was full. Switches to the next partition only if the current one has been
+     * used for {@link #MAX_STICKY_NANOS}, so that the next batch has a chance to fill.
      */
     void mayLeave(CachedTopic topic, int partition, long nowNanos) {
         StickyState known = states.get(topic.id());

@@ -12,9 +12,10 @@
  *  └──── callers' threads ─────┘      └────────────────── the sender's loop ──────────────────┘
  * </pre>
  *
- * <p>Each partition has a buffer, a sender and a lane. Three rules keep records in order and free of duplicates: a
- * batch keeps its identity and sequence until it is certain that it was not appended; unacknowledged batches are resent
- * in order; and a batch with a new identity waits until all earlier batches have succeeded or failed.
+ * <p>Each partition has a buffer, a sender and a lane. Three rules keep records in order and free of duplicates. First,
+ * a batch keeps its producer identity and sequence number as long as it may have been appended. Second, unacknowledged
+ * batches are resent in order. Third, a batch with a new identity waits until all earlier batches have succeeded or
+ * failed.
  */
 @NullMarked
 package io.raftlog.client.producer;

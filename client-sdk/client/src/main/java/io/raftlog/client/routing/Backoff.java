@@ -12,7 +12,10 @@ import java.util.random.RandomGenerator;
 public final class Backoff {
     private static final long INITIAL_NANOS = Duration.ofMillis(10).toNanos();
     private static final long MAX_NANOS = Duration.ofMillis(200).toNanos();
-    /** The backoff step (40 ms) at which the delay of a leader search stops growing for about a second. */
+    /**
+     * The step at which the backoff of a leader search levels off. The delay then stays at 40 ms for about a second
+     * before it grows again.
+     */
     private static final int PLATEAU_STEP = 3;
 
     private static final int PLATEAU_ATTEMPTS = 25;
@@ -31,8 +34,8 @@ public final class Backoff {
     }
 
     /**
-     * Creates the backoff for a leader search. An election normally takes a few hundred milliseconds, so the delay
-     * stays at 40 ms for about a second before it grows further.
+     * Creates the backoff for a leader search. The delay stays at 40 ms for about a second before it grows further. An
+     * election normally ends within that second, so the new leader is found quickly.
      */
     static Backoff ofSearch(RandomGenerator random) {
         return new Backoff(random, PLATEAU_ATTEMPTS);

@@ -42,7 +42,8 @@ public record CachedTopic(UUID id, TopicInfo info) {
         try {
             return Integer.parseInt(info.getEffectiveConfigsOrDefault(MAX_MESSAGE_BYTES, UNLIMITED));
         } catch (NumberFormatException e) {
-            // A newer node may write the value in another format. The node checks the batch size in any case.
+            // A newer node may write the value in another format. Assuming no limit is safe, because the node checks
+            // the batch size itself.
             return Integer.MAX_VALUE;
         }
     }

@@ -60,8 +60,8 @@ public final class ClientTimer implements AutoCloseable {
     }
 
     /**
-     * A scheduled task. The thread that removes it from {@code waiting} runs either the task or its {@code whenClosed}
-     * action, so exactly one of the two runs.
+     * A scheduled task. Either the task or its {@code whenClosed} action runs, never both, because only the thread that
+     * removes the task from {@code waiting} may run one of them.
      */
     private final class Waiting implements Runnable {
         private final Runnable task;

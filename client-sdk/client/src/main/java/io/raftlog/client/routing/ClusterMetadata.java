@@ -73,7 +73,8 @@ public final class ClusterMetadata {
         CompletableFuture<CachedTopic> topic =
                 known.isPresent() ? CompletableFuture.completedFuture(known.get()) : lookUp(name);
         return topic.thenApply(found -> {
-            // Only existing topics are marked as in use, because an unknown topic would be refreshed forever.
+            // Topics in use are refreshed periodically. Mark a topic as in use only if it exists, or the client would
+            // ask for an unknown topic forever.
             topicsInUse.add(name);
             return found;
         });
@@ -98,8 +99,8 @@ public final class ClusterMetadata {
     }
 
     /**
-     * Checks whether a topic was deleted, after a node has reported an unknown partition. Empty if the topic exists or
-     * the check fails.
+     * Checks whether a topic was deleted, after a node has reported an unknown partition. The result is empty if the
+     * topic exists or the check fails.
      */
     public CompletableFuture<Optional<TopicEnd>> endOf(CachedTopic topic) {
         return new TopicLookup(this, topic.name(), topic.id())
@@ -236,7 +237,10 @@ public final class ClusterMetadata {
         return HedgedCall.firstResponse(candidates, node -> request(node, one).thenApply(response -> node), timer);
     }
 
-    /** Returns the cluster id of the node at the address; empty if no node of an acceptable cluster responds. Blocks. */
+    /**
+     * Asks the node at the address for its cluster id, and blocks for the response. Returns empty if no node responds,
+     * or if this client is bound to a different cluster.
+     */
     Optional<String> clusterAt(NodeAddress node, Duration timeout) {
         return request(node, Set.of(), timeout)
                 .thenApply(response -> Optional.of(response.view().clusterId()))

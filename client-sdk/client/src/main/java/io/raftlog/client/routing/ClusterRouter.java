@@ -246,8 +246,8 @@ public final class ClusterRouter implements AutoCloseable {
 
     /**
      * Sends a non-idempotent request to any node. The request is retried after a retriable error, but not if its
-     * outcome is unknown. The node is probed first, because a connection to a machine that has lost power looks healthy
-     * for several seconds.
+     * outcome is unknown. The node is probed first, because a connection to a dead machine looks healthy for several
+     * seconds, and a request sent on it would have an unknown outcome.
      */
     public <Q, A extends Message> CompletableFuture<A> change(MethodDescriptor<Q, A> method, Q request) {
         Backoff backoff = new Backoff(RANDOM);
@@ -319,8 +319,8 @@ public final class ClusterRouter implements AutoCloseable {
     }
 
     /**
-     * Like {@link #callCoordinator}, for a request whose partitions fail separately. The failure of a partition is
-     * reported with an unknown outcome if an earlier attempt may have taken effect.
+     * Sends an idempotent request to the group coordinator, and completes with the failure of each refused partition.
+     * If an earlier attempt may have taken effect, a refused partition is reported with an unknown outcome.
      *
      * @param refusals returns the partitions that a response refuses
      */
@@ -348,7 +348,10 @@ public final class ClusterRouter implements AutoCloseable {
         return connections.to(coordinator.target()).call(method, request, timeout);
     }
 
-    /** Like {@link #change}, but sends the request to the group coordinator. */
+    /**
+     * Sends a non-idempotent request to the group coordinator. As with {@link #change}, the request is not retried if
+     * its outcome is unknown.
+     */
     public <Q, A extends Message> CompletableFuture<A> changeAtCoordinator(MethodDescriptor<Q, A> method, Q request) {
         return retryAtCoordinator(
                 method,

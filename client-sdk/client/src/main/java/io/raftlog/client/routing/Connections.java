@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A pool with one connection per node, opened on demand. The pool is bounded, because nodes may report invalid
- * addresses. When it is full, the least recently used connection is closed.
+ * A pool with one connection per node, opened on demand. The pool is bounded, so that invalid addresses from nodes
+ * cannot make it grow without limit. When it is full, the least recently used connection is closed.
  *
  * <p>Thread-safe.
  */

@@ -34,8 +34,8 @@ final class CoordinatorSearch {
     }
 
     /**
-     * Switches to another node after a routing error or an unknown outcome. Other errors, such as a coordinator that is
-     * still loading or an invalid request, do not change the target.
+     * Switches to another node after a routing error or an unknown outcome. Other errors do not change the target, for
+     * example when the request is invalid or the coordinator is still loading.
      */
     synchronized void failed(NodeAddress node, Failure failure) {
         boolean moved = !failure.definite() || isRoutingError(failure.code());

@@ -114,7 +114,8 @@ public final class EventLoop {
     /**
      * A scheduled task.
      *
-     * @param dueNanos the due time, relative to {@link #origin} so that timers can be ordered
+     * @param dueNanos the due time. It is relative to {@link #origin}, because raw clock values can overflow and so
+     *     cannot be sorted
      */
     private record Timer(long dueNanos, Runnable task) {}
 }

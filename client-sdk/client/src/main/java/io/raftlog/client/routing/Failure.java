@@ -146,8 +146,8 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
 
     /**
      * Returns whether the node closed the whole connection, as it does when a client cancels too many calls. gRPC
-     * reports this with {@code RESOURCE_EXHAUSTED}, like an oversized message, so only the description distinguishes
-     * the two.
+     * reports both a closed connection and an oversized message as {@code RESOURCE_EXHAUSTED}, so this method checks
+     * the status description.
      */
     private static boolean isConnectionError(Status status) {
         return status.getDescription() != null && status.getDescription().contains("HTTP/2 error code: ");

@@ -68,9 +68,9 @@ public final class LeaderSearch {
     }
 
     /**
-     * Returns whether the replica is the failed leader and should still be skipped. The other replicas are tried first,
-     * because they learn of a new leader sooner. If no new leader appears, the failed one is retried, because it may
-     * have recovered.
+     * Returns whether to skip the replica because it is the leader that just failed. The other replicas are tried
+     * first, because they learn of a new leader sooner. If no new leader appears, the failed one is retried, because it
+     * may have recovered.
      */
     private boolean isSkipped(NodeAddress replica) {
         return distrusted != null
@@ -83,7 +83,10 @@ public final class LeaderSearch {
         return trustedLeader().filter(leader -> !leader.equals(current));
     }
 
-    /** Records a failed attempt at the node. Returns the backoff in nanoseconds before {@link #target} is tried. */
+    /**
+     * Records a failed attempt at the node. Returns how many nanoseconds to wait before trying the next
+     * {@link #target}.
+     */
     public long failed(NodeAddress node, Optional<LeaderHint> hint) {
         boolean newer = hint.isPresent() && leaders.adopt(partition, hint.get());
         lastFailed = node;

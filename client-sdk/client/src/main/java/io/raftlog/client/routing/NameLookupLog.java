@@ -27,7 +27,7 @@ final class NameLookupLog implements Filter {
         this.before = before;
     }
 
-    /** Filters the log for this connection until it is closed. */
+    /** Suppresses gRPC's name resolution warnings for the connection until the connection is closed. */
     static synchronized void silence(NodeConnection connection) {
         if (!(LOGGER.getFilter() instanceof NameLookupLog)) {
             LOGGER.setFilter(new NameLookupLog(LOGGER.getFilter()));

@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection to one node, shared by the whole client. The first call opens it, and later calls reopen it after it
- * broke. Futures complete on transport threads.
+ * The connection to one node, shared by the whole client. The first call opens it, and a later call reopens it if it
+ * has broken. Futures complete on transport threads.
  *
  * <p>Thread-safe.
  */
@@ -27,8 +27,8 @@ final class NodeConnection {
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
     /**
-     * The timeout of a connection attempt, which is needed because a powered-off machine does not respond at all. It
-     * applies to each IP address of a host name, and allows for one TCP retransmission after a second.
+     * The timeout of a connection attempt, for each IP address of a host name. Without it, connecting to a powered-off
+     * machine would hang. The value leaves time for TCP's first retransmission, which comes after one second.
      */
     private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(1_500);
 

@@ -74,7 +74,7 @@ public final class ProduceStream {
         public void onClose(Status status, @Nullable Metadata trailers) {
             Status reason = status.isOk() ? Status.UNAVAILABLE.withDescription("the node ended the stream") : status;
             Failure failure = Failure.of(node, reason, call);
-            // Unless the node was never reached, batches that were already sent may have been appended.
+            // If the node was reached, it may have appended batches that were already sent, so the outcome is unknown.
             listener.broken(failure.code() == ErrorCode.UNREACHABLE ? failure : failure.unknown());
         }
     }

@@ -5,8 +5,8 @@ package io.raftlog.client.routing;
  *
  * <p>Immutable.
  *
- * @param transactionalId empty unless the identity belongs to one transaction, whose batches are visible once it is
- *     committed. All transactions of a group member share this id, and each has its own epoch
+ * @param transactionalId the transactional id; empty if the identity does not belong to a transaction. All transactions
+ *     of a group member share this id, and each transaction has its own epoch
  */
 public record ProducerIdentity(long producerId, short producerEpoch, String transactionalId) {
     public ProducerIdentity(long producerId, short producerEpoch) {

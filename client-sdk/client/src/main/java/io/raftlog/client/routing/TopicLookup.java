@@ -56,8 +56,8 @@ final class TopicLookup {
                 found = fromMetadataLeader ? null : found;
             }
         }
-        // When checking whether a cached topic was deleted, only the metadata leader's response can end the lookup
-        // early, because the metadata of other nodes may be stale.
+        // If this lookup checks whether a cached topic was deleted, only a response from the metadata leader can end it
+        // early. The metadata of other nodes may be stale.
         if (fromMetadataLeader
                 ? suspectedId != null || received.topic(name).isPresent()
                 : suspectedId == null && found != null) {

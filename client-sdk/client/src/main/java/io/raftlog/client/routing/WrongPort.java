@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 /**
  * Explains why a bootstrap address accepts connections but does not speak gRPC. It probes the port for HTTP and for
  * Kafka's protocol, and looks for a client port on the same host. The client only suggests that port in the hint and
- * does not switch to it, because it may belong to another cluster.
+ * does not switch to it, because the port may belong to another cluster.
  */
 final class WrongPort {
     private static final byte[] HTTP_REQUEST = "GET /health/live HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -33,7 +33,8 @@ final class WrongPort {
     private WrongPort() {}
 
     /**
-     * Returns a failure that names the protocol of the port; empty if it is not recognized. Blocks.
+     * Probes the port, and returns a failure that names its protocol; empty if the protocol is not recognized. This
+     * method blocks.
      *
      * @param timeout the timeout of each connection attempt and each read
      * @param clusterAt returns the cluster id of the node that responds at an address, if one does
@@ -50,8 +51,9 @@ final class WrongPort {
                     given + " is a port for Kafka clients",
                     clientPort(given, clusterAt, sibling(given, DefaultPorts.KAFKA), DefaultPorts.CLIENT)));
         }
-        // The Raft port closes the connection without a response if it receives another protocol. So does a proxy whose
-        // node is down. Report a Raft port only if a node responds at the corresponding client port.
+        // The Raft port closes the connection without a response if it receives another protocol. A proxy whose node is
+        // down behaves the same way. To tell them apart, report a Raft port only if a node responds at the
+        // corresponding client port.
         return clientPort(given, clusterAt, sibling(given, DefaultPorts.RAFT))
                 .map(found -> failure(
                         given + " closes the connection without a response, as the Raft port of a node does",
@@ -67,14 +69,14 @@ final class WrongPort {
     }
 
     /**
-     * Returns the client port of a node whose ports are all shifted by the same amount from their defaults, assuming
-     * that the default of the given port is {@code defaultPort}.
+     * Guesses the node's client port. The guess assumes that the client port differs from its default by as much as the
+     * given port differs from {@code defaultPort}.
      */
     private static int sibling(NodeAddress given, int defaultPort) {
         return DefaultPorts.CLIENT + given.port() - defaultPort;
     }
 
-    /** Returns a hint that names the first of the candidates at which a node responds. */
+    /** Tries the candidate ports in order, and returns a hint that names the first port on which a node responds. */
     private static Optional<String> clientPort(
             NodeAddress given, Function<NodeAddress, Optional<String>> clusterAt, int... candidates) {
         return IntStream.of(candidates)
@@ -88,7 +90,7 @@ final class WrongPort {
                 .findFirst();
     }
 
-    /** Returns whether the response to the request has the expected bytes at the position. */
+    /** Sends the request, and returns whether the response contains the expected bytes at the given position. */
     private static boolean responds(
             NodeAddress address, byte[] request, int position, byte[] expected, Duration timeout) {
         int timeoutMs = (int) Math.max(1, timeout.toMillis());

@@ -162,7 +162,8 @@ class AdminTest {
     @Test
     void aChangeWithoutAResponseHasAnUnknownOutcome() {
         cluster.clock().freeze();
-        // Pause the nodes after the probe that precedes the change, and leave one second of the request timeout.
+        // The client probes a node before it sends a change. After that probe, pause all nodes and use up all but one
+        // second of the request timeout.
         cluster.onResponse(response -> {
             cluster.clock().advance(cluster.config().requestTimeout().minusSeconds(1));
             IntStream.rangeClosed(1, 3).forEach(id -> cluster.node(id).pause());

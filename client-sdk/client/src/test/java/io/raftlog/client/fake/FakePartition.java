@@ -45,7 +45,7 @@ public final class FakePartition {
     private int leaderId;
     private long lastFetchOffset = -1;
     private int leaderEpoch = 1;
-    /** The first epoch after the latest {@link #recoverAt}, and the offset of that truncation. */
+    /** The leader epoch that the latest {@link #recoverAt} began. */
     private int recoveredEpoch;
 
     private long recoveredEnd;
@@ -109,7 +109,7 @@ public final class FakePartition {
         logStartOffset = offset;
     }
 
-    /** Removes the batches from this offset on and begins a new epoch, as a recovery from a lost majority does. */
+    /** Truncates the log to the given end offset and begins a new epoch, as a recovery from a lost majority does. */
     public synchronized void recoverAt(long end) {
         batches.removeIf(batch -> batch.baseOffset() >= end);
         nextOffset = end;
@@ -117,7 +117,7 @@ public final class FakePartition {
         recoveredEpoch = ++leaderEpoch;
     }
 
-    /** The highest offset at which a consumer may continue after a response of this epoch. */
+    /** Returns the highest valid position for a consumer whose last fetch was in the given leader epoch. */
     synchronized long endOf(int epoch) {
         return epoch > 0 && epoch < recoveredEpoch ? recoveredEnd : nextOffset;
     }
@@ -212,8 +212,8 @@ public final class FakePartition {
     }
 
     /**
-     * The batches from the one that contains {@code offset} on. The first is returned even if it exceeds
-     * {@code maxBytes}.
+     * Returns the batches, starting with the one that contains {@code offset}. The first batch is returned even if it
+     * exceeds {@code maxBytes}.
      */
     synchronized ByteString read(long offset, int maxBytes) {
         ByteString read = ByteString.EMPTY;

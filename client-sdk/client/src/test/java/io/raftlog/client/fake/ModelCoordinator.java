@@ -382,14 +382,14 @@ public final class ModelCoordinator implements CoordinatorClient {
         return Set.copyOf(members.keySet());
     }
 
-    /** The in-flight records that the members reported last. */
+    /** Returns the in-flight records from each member's latest report. */
     public synchronized List<InFlight> inFlight() {
         return members.values().stream()
                 .flatMap(member -> member.progress.inFlight().stream())
                 .toList();
     }
 
-    /** The longest idle time that the members reported last. */
+    /** Returns the longest idle time in the members' latest reports. */
     public synchronized Duration idle() {
         return members.values().stream()
                 .map(member -> member.progress.idle())

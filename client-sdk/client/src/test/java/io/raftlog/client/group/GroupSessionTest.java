@@ -156,7 +156,7 @@ class GroupSessionTest {
         await().until(() -> member.nextChange() instanceof AssignmentChange.Assigned);
         assertThat(member.topicOf(partition(1))).isEqualTo("orders");
 
-        // The session forgets the partition at the first response after its loop has handled the release.
+        // Poll, because the session forgets a released partition asynchronously, when it gets its next response.
         await().untilAsserted(() -> {
             releaseAll(member);
             assertThatIllegalArgumentException()

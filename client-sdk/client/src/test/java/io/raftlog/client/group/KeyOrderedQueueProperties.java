@@ -95,7 +95,7 @@ class KeyOrderedQueueProperties {
         }
     }
 
-    /** Drains the partition. Once it is idle, reassigns it starting at its committable offset. */
+    /** Drains the partition. Once the partition is idle, assigns it again, starting at its committable offset. */
     private void leave(Random random, TopicPartition partition) {
         if (!leaving.contains(partition) && random.nextInt(10) > 0) {
             return;

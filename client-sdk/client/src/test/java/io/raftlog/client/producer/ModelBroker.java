@@ -23,7 +23,10 @@ final class ModelBroker {
 
     /** A batch in flight, with the identity and sequence that it was sent with. */
     record Request(ProducerBatch batch, int attempt, ProducerIdentity identity, int sequence, ByteBuffer bytes) {
-        /** Whether the bytes, which share the producer's array, are unchanged since they were sent. */
+        /**
+         * Whether the request's bytes are unchanged since the send. They could change, because they share the
+         * producer's array.
+         */
         boolean isIntact() {
             try {
                 RecordBatch sent = RecordBatch.of(bytes);

@@ -52,7 +52,7 @@ class CancelledCallsTest {
 
     @Test
     void aChangeHasAnUnknownOutcome() {
-        // Pause the node after the probe that precedes the change.
+        // The client probes a node before it sends a change. Pause the node after it has answered the probe.
         cluster.onResponse(response -> {
             node.pause();
             return response;

@@ -21,7 +21,7 @@ import org.apache.kafka.connect.sink.SinkTask;
 
 /**
  * A sink connector that prints the value of each record, or appends it to a file as a line. Connect commits the offsets
- * afterwards, so a crash can repeat lines and cannot lose any.
+ * afterwards, so a crash can repeat lines but cannot lose any.
  */
 public final class FileSink extends SinkConnector {
     private static final String VERSION = "1";

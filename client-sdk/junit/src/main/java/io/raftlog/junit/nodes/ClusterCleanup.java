@@ -9,12 +9,13 @@ import java.util.List;
 
 /**
  * Destroys a cluster when this JVM exits, even if the JVM is killed. A watchdog shell reads from a pipe, and runs the
- * cleanup when the JVM's end of the pipe closes. A cluster that was closed before needs no cleanup.
+ * cleanup when the JVM's end of the pipe closes. If the cluster was already closed normally, there is nothing to clean
+ * up.
  */
 final class ClusterCleanup implements AutoCloseable {
     /**
-     * The shell script. Its first argument is the cluster's directory, and the others are the command that destroys the
-     * cluster. The script ignores signals, because a Ctrl-C reaches the shell as well as the tests.
+     * The shell script. Its first argument is the cluster's directory, and the remaining arguments are the command that
+     * destroys the cluster. The script ignores signals, so that it survives a Ctrl-C that stops the tests.
      */
     private static final String SCRIPT = """
             trap '' HUP INT TERM

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 /**
  * Starts a cluster in a new temporary directory.
  *
- * @param network the links between the nodes, proxied by this JVM so that they can be cut
+ * @param network the network links between the nodes. This JVM proxies the links, so that a test can cut them
  * @param cleanup stops the nodes if this JVM ends before them
  */
 record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup cleanup) {

@@ -82,7 +82,7 @@ public final class LocalTestNodes implements TestNodes {
     @Override
     public void cut(int node, Set<Integer> others) {
         act("cannot cut node " + node + " off from " + others, () -> {
-            // Throws if one of the nodes does not exist.
+            // This lookup serves only as a check: it throws if the node does not exist.
             local.node(node);
             others.forEach(local::node);
             start.network().set(Direction.around(node, others), LinkCondition.HELD);

@@ -30,15 +30,15 @@ public final class LeaderBalancer {
     /** The group accepts no writes during a transfer, so the timeout is short. */
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
     /**
-     * The preferred leader must be eligible for this many passes in a row. A node that is about to stop has just handed
-     * its leadership over, and must not get it back.
+     * The preferred leader must be eligible for this many balancing passes in a row. Otherwise a stopping node could
+     * get back the leadership that it has just handed over.
      */
     private static final int STABLE_PASSES = 3;
 
     private static final int FAILURE_BACKOFF_PASSES = 10;
     /**
-     * If leadership of a partition returns to this node within this many passes, the preferred leader is probably
-     * shutting down, so the next transfer is delayed.
+     * If a transferred leadership returns to this node within this many passes, the preferred leader is probably
+     * shutting down. The next transfer is then delayed.
      */
     private static final int RETURN_WINDOW_PASSES = 30;
 
@@ -50,7 +50,10 @@ public final class LeaderBalancer {
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
     private final Function<PartitionId, CompletableFuture<?>> appendNoOp;
-    /** The no-ops that were in flight at the start of the pass, or were proposed since. */
+    /**
+     * The recent no-op entry of each partition: either still in flight when the current pass began, or proposed during
+     * the pass.
+     */
     private final Map<PartitionId, CompletableFuture<?>> noOps = new HashMap<>();
     /**
      * The number of consecutive passes in which each partition's preferred leader was eligible. The count is negative
@@ -136,8 +139,8 @@ public final class LeaderBalancer {
         boolean behind = status.followers().stream()
                 .anyMatch(follower -> follower.nodeId() == preferred && follower.entriesBehind() > 0);
         if (idle && behind) {
-            // A Ratis leader learns a follower's position only from responses to entries, not to heartbeats. Without a
-            // new entry, a follower that came back to an idle group would seem to lag forever.
+            // A Ratis leader learns a follower's position only from responses to entries, not to heartbeats. Without
+            // this no-op entry, a follower that came back to an idle group would seem to lag forever.
             noOps.computeIfAbsent(id, appendNoOp);
             return false;
         }

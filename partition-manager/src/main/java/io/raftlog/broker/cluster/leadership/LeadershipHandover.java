@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class LeadershipHandover {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipHandover.class);
-    /** Transfers are limited, because each one causes an election. */
+    /** The number of concurrent leadership transfers is limited, because each one causes an election. */
     private static final int MAX_CONCURRENT_TRANSFERS = 8;
 
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
@@ -34,8 +34,8 @@ public final class LeadershipHandover {
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
     /**
-     * The transfers attempted so far. A transfer is never retried: if this node still leads the group, the successor
-     * has either failed or is also stopping and has returned the leadership.
+     * The transfers attempted so far. A transfer is never retried. If this node still leads the group afterwards, the
+     * successor has failed, or it has returned the leadership because it is stopping too.
      */
     private final Set<Transfer> tried = new HashSet<>();
 

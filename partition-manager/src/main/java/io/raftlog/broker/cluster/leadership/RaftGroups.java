@@ -14,8 +14,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The operations on this node's Raft groups that the background tasks use. See {@link io.raftlog.raft.host.RaftHost}
- * for their semantics.
+ * The operations that the background tasks perform on this node's Raft groups. See
+ * {@link io.raftlog.raft.host.RaftHost} for their semantics.
  *
  * <p>Thread-safe.
  */

@@ -34,7 +34,8 @@ public final class RefusalHandover {
      * @param diskLow whether this node refuses new records for lack of disk space
      * @param ready whether this node is ready
      * @param contactTimeout a follower counts as alive if it responded within this time
-     * @param mayLead tests whether a node accepts new records; any other node would transfer the leadership back
+     * @param mayLead tests whether a node accepts new records; a node that refuses them would transfer the leadership
+     *     back
      */
     public RefusalHandover(
             BooleanSupplier diskLow,

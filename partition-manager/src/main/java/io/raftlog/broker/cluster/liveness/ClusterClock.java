@@ -12,8 +12,8 @@ import java.util.function.LongSupplier;
 /**
  * A wall clock that tolerates wrong clocks on a minority of the nodes. Deleting records by age must not depend on one
  * clock, which may jump. The cluster time is the median of this node's clock and the clocks in the other nodes' last
- * heartbeats (the lower median for an even count). So it lies between correct clocks as long as a majority of the
- * clocks is correct, and no node deletes records early.
+ * heartbeats (the lower median for an even count). As long as most clocks are correct, the median lies within their
+ * range, so no node deletes records early.
  *
  * <p>Thread-safe.
  */
@@ -55,8 +55,8 @@ public final class ClusterClock implements InstantSource {
     }
 
     /**
-     * Returns the upper median of the clocks. The limit for future timestamps is based on it, so that no node refuses a
-     * timestamp that another node's clock allows.
+     * Returns the upper median of the clocks. The limit for future timestamps uses this value, so that a node whose own
+     * clock is behind does not refuse valid timestamps.
      */
     public long laterMillis() {
         long[] clocks = clocks();

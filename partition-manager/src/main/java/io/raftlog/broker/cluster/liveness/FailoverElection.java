@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A split vote costs time, so only the best candidate of each group starts an election: the replica with the most
  * up-to-date log. Ties are broken by a hash, which spreads the groups over the remaining nodes. A candidate requests
- * pre-votes from all others, for all groups in one message. A node grants its pre-vote to a better candidate, and then
- * starts no election itself for a while. If the group still has no leader after that, the procedure is repeated with
- * exponential backoff. Pre-votes only choose the candidate. Safety relies only on the regular Raft vote (Raft §5.2,
- * §5.4.1).
+ * pre-votes from all other nodes, with one message for all groups. A node grants its pre-vote to a better candidate,
+ * and then starts no election itself for a while. If the group still has no leader after that, the procedure is
+ * repeated with exponential backoff. Pre-votes only choose the candidate. Safety relies only on the regular Raft vote
+ * (Raft §5.2, §5.4.1).
  *
  * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */
@@ -53,8 +53,8 @@ final class FailoverElection {
 
         private long grantValidUntilMs;
         /**
-         * True if this node granted its pre-vote to a better candidate; false if it granted it to a worse one, for
-         * example because the request had the override flag.
+         * Whether the candidate that got this node's pre-vote is a better candidate than this node. A worse candidate
+         * can get the pre-vote too, for example with the request's {@code override} flag.
          */
         private boolean grantedToBetterCandidate;
 
@@ -75,7 +75,7 @@ final class FailoverElection {
             replica = now;
         }
 
-        /** Whether this node has neither granted its pre-vote nor started an election recently. */
+        /** Returns false if this node has recently granted its pre-vote or started an election. */
         boolean isIdle(long nowMs) {
             return grantValidUntilMs <= nowMs && backoffUntilMs <= nowMs;
         }
@@ -97,7 +97,7 @@ final class FailoverElection {
         }
     }
 
-    /** Updates the groups with the current state of this node's replicas. */
+    /** Updates the tracked leaderless groups from the current state of this node's replicas. */
     void observe(List<ElectableReplica> now, long nowMs) {
         Map<UUID, ElectableReplica> seen = new HashMap<>();
         for (ElectableReplica replica : now) {
@@ -115,7 +115,7 @@ final class FailoverElection {
         replicas = seen;
     }
 
-    /** Returns whether the group has a leader other than the suspect, or the local replica is not a voter. */
+    /** Returns whether the group has a leader other than the suspected node, or the local replica is not a voter. */
     private boolean hasOtherLeader(ElectableReplica replica) {
         boolean led = replica.leaderId() != 0 && replica.leaderId() != suspectId;
         return led || !replica.voters().contains(self);
@@ -201,7 +201,7 @@ final class FailoverElection {
         return 2 * votes.size() > state.replica.voters().size();
     }
 
-    /** Handles the request of another node that suspects the same leader. */
+    /** Handles the pre-vote request of another node that suspects the same leader. */
     List<PreVote> handlePreVote(PreVoteRequest request, long nowMs) {
         return request.candidacies().stream()
                 .map(candidacy -> decidePreVote(request.candidate(), candidacy, nowMs))
@@ -215,7 +215,8 @@ final class FailoverElection {
         } else if (hasOtherLeader(replica)) {
             return PreVote.HAS_LEADER;
         }
-        // The group may not be tracked yet, because this replica may never have learned that the suspect led it.
+        // Start tracking the group if necessary. This replica may never have learned that the suspected node was the
+        // group's leader.
         LeaderlessGroup state =
                 leaderless.computeIfAbsent(candidacy.group(), group -> new LeaderlessGroup(replica, nowMs));
         if (!isLogStable(state, nowMs)) {

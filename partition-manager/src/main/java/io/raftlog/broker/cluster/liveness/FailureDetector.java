@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */
 final class FailureDetector {
-    /** The period after a node becomes suspected during which its groups are checked at every tick. */
+    /** For this long after a node becomes suspected, the groups that it led are checked at every tick. */
     private static final long URGENT_PERIOD_MS = 5_000;
 
     /**
@@ -163,8 +163,8 @@ final class FailureDetector {
             return List.of();
         }
         peer.requestInFlight = false;
-        // Increase the timeout if a live node did not respond. It is probably overloaded, and would miss the same
-        // timeout again.
+        // Increase the timeout if a live node did not respond. That node is probably overloaded, and would miss the
+        // same timeout again.
         if (peers.values().stream()
                 .anyMatch(other -> other != peer
                         && !responses.containsKey(other.nodeId)
@@ -177,7 +177,7 @@ final class FailureDetector {
                 .findFirst()
                 .orElse(responses.isEmpty() ? "no other node responds" : "");
         updateSuspicion(peer, nowMs);
-        // The suspect may have sent a heartbeat in the meantime.
+        // Check the suspicion again, because the suspected node may have sent a heartbeat since the request.
         return peer.suspected || peer.restarted
                 ? peer.election.receivePreVotes(request.candidacies(), responses, nowMs)
                 : List.of();

@@ -25,7 +25,10 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
     private final long intervalNanos;
     private final Supplier<PeerLinks.Beat> state;
 
-    /** The node state that all streams share during interval {@link #cachedTick}. Guarded by {@code this}. */
+    /**
+     * The cached heartbeat content. All streams share it during the heartbeat interval numbered {@link #cachedTick}.
+     * Guarded by {@code this}.
+     */
     private PeerLinks.@Nullable Beat cached;
 
     private long cachedTick;

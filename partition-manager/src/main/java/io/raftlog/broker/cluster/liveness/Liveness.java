@@ -55,7 +55,10 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private final FailureDetector detector;
     private final PauseAwareClock clock;
     private final ScheduledThreadPoolExecutor thread;
-    /** Starts elections. It discards any election that a late pre-vote response submits after {@link #close}. */
+    /**
+     * The executor that starts elections. After {@link #close} it discards new tasks, which a late pre-vote response
+     * may still submit.
+     */
     private final ThreadPoolExecutor elections = new ThreadPoolExecutor(
             ELECTION_THREADS,
             ELECTION_THREADS,
@@ -149,7 +152,10 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         return leaders;
     }
 
-    /** Returns the advertised address of another node's Kafka listener; empty if the node is suspected or lacks it. */
+    /**
+     * Returns the advertised address of another node's Kafka listener; empty if the node is suspected or has no such
+     * listener.
+     */
     public Optional<NodeAddress> kafkaAddress(int node, String listener) {
         return suspects(node)
                 ? Optional.empty()
@@ -213,7 +219,8 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     @Override
     public void close() {
         thread.shutdownNow();
-        // An interrupt would abort the write of a vote file, and Ratis would still rename it into place.
+        // Do not interrupt the threads. An interrupt would abort the write of a vote file, and Ratis would still rename
+        // the incomplete file into place.
         elections.shutdown();
         elections.getQueue().clear();
         links.close();

@@ -11,8 +11,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Detects that this node receives no heartbeats from a majority of the metadata group. Such a node cannot know whether
- * its metadata is up to date. The result is only reported: it affects neither requests nor elections.
+ * Detects from missing heartbeats that this node has lost contact with the majority of the metadata group. Such a node
+ * cannot know whether its metadata is up to date. The result is only reported: it affects neither requests nor
+ * elections.
  *
  * <p>Thread-safe.
  *
@@ -32,7 +33,8 @@ public record MajorityContact(int nodeId, Supplier<Set<Integer>> voters, Supplie
                 .filter(peer -> peer.state() != PeerHealth.State.HEARD && peer.heartbeatAgeMs() >= TIMEOUT.toMillis())
                 .toList();
         int inContact = others.size() - silent.size() + (all.contains(nodeId) ? 1 : 0);
-        // A founder is not monitored until it registers, so the first node of a new cluster has no silent peer.
+        // Report nothing if no peer has gone silent. This covers the first node of a new cluster, because the other
+        // founding nodes are not monitored until they register.
         if (silent.isEmpty() || inContact > all.size() / 2) {
             return Optional.empty();
         }

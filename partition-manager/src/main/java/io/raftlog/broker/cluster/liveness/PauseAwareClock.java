@@ -3,9 +3,9 @@ package io.raftlog.broker.cluster.liveness;
 import java.time.Duration;
 
 /**
- * A monotonic clock in milliseconds that excludes pauses of this process: between two ticks it advances by a bounded
- * step. During a garbage collection, a suspension or CPU starvation this node cannot receive heartbeats, so that time
- * must not count as silence of the other nodes.
+ * A monotonic clock in milliseconds that excludes pauses of this process: it advances by at most a fixed step per tick.
+ * This node cannot receive heartbeats during a garbage collection, a suspension or CPU starvation. Such a pause must
+ * not count as silence of the other nodes.
  *
  * <p>Confined to one thread.
  */

@@ -5,9 +5,9 @@ import io.raftlog.broker.config.LivenessSettings;
 /**
  * The state of the heartbeat stream from one node.
  *
- * <p>When a process dies, the operating system closes its connections. So a broken stream is a hint, and a refused
- * connection after it proves that the process is gone. A process that is paused or cut off from the network only stops
- * sending heartbeats. Missing heartbeats are inconclusive, because other nodes may still receive them.
+ * <p>When a process dies, the operating system closes its connections. A broken stream therefore suggests a crash, and
+ * a refused reconnect then proves that the process is gone. A process that is paused or cut off from the network only
+ * stops sending heartbeats. Missing heartbeats are inconclusive, because other nodes may still receive them.
  *
  * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */

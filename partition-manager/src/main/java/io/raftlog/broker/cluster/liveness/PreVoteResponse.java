@@ -7,7 +7,8 @@ import java.util.List;
  *
  * <p>Immutable.
  *
- * @param hearsSuspect whether the responder still receives heartbeats from the suspect; if so, it grants no pre-votes
+ * @param hearsSuspect whether the responder still receives heartbeats from the suspected node; if so, it grants no
+ *     pre-votes
  * @param preVotes one for each candidacy, in the same order
  */
 public record PreVoteResponse(boolean hearsSuspect, List<PreVote> preVotes) {

@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  *
  * <p>Thread-safe.
  *
- * @param contacts the nodes that this node knows without metadata
+ * @param contacts the nodes that this node can contact before it has any metadata
  */
 public record HostedMetadataGroup(
         RaftHost host, UUID groupId, List<RaftMember> contacts, Supplier<MetadataImage> images, Duration timeout)
@@ -55,7 +55,7 @@ public record HostedMetadataGroup(
                 .orTimeout(timeout.plus(TIMEOUT_MARGIN).toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** The registered nodes and the contacts. */
+    /** Returns the registered nodes, plus the initially known nodes in {@code contacts}. */
     public List<RaftMember> members() {
         Map<Integer, RaftMember> members = new LinkedHashMap<>();
         images.get()

@@ -39,7 +39,7 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
     @Override
     public void found() throws IOException {
         host.addGroup(groupId, config.foundingNodes());
-        // Write the "founded" marker last, so that after a crash the next start counts as a first start again.
+        // Write the "founded" marker last, so that the node founds the group again if it crashes before this point.
         directory.markFounded();
     }
 

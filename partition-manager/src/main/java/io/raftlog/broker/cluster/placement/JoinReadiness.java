@@ -8,8 +8,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Decides whether a node can be added to a Raft group: it must have had the group open at two checks in a row. Ratis
- * 3.3.0 cannot open a group while the group's leader is already sending to it; the node would have to be restarted.
+ * Decides whether a node can be added to a Raft group: two consecutive checks must find the group open on that node.
+ * Ratis 3.3.0 cannot open a group on a node to which the group's leader is already sending; the node would have to be
+ * restarted.
  *
  * <p>Confined to one thread.
  */

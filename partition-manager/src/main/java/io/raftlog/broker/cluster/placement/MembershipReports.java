@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes the commands of this node's background tasks to the metadata group. Callers do not wait for the reply: they
- * repeat a report until the local copy of the metadata reflects it. A repetition is dropped while the report is in
- * flight, so that copies do not pile up when the metadata group is slow.
+ * Proposes reports, the commands of this node's background tasks, to the metadata group. Callers do not wait for the
+ * reply: they repeat a report until the local copy of the metadata reflects it. A repetition is dropped while the
+ * report is in flight, so that copies do not pile up when the metadata group is slow.
  *
  * <p>Thread-safe.
  */
@@ -59,8 +59,8 @@ public final class MembershipReports {
     }
 
     /**
-     * Returns the key by which a report is deduplicated. All {@code ReplicasBegun} reports share one key, because each
-     * of them repeats the replicas of the previous report.
+     * Returns the key by which a report is deduplicated. All {@code ReplicasBegun} reports share one key, because a new
+     * one lists the replicas of the pending one again.
      */
     private static Object keyOf(Command command) {
         return command.getMembership().hasReplicasBegun()

@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens this node's replica of the metadata group, and decides whether the node may found the group with the others or
- * must be added to it. An empty directory is ambiguous: this may be a first start, or the disk may have been replaced.
- * After a lost disk the node must not vote, because it has lost entries that it acknowledged.
+ * Opens this node's replica of the metadata group, and decides whether the node may create the group as a founding
+ * member or must join it later. An empty directory is ambiguous: this may be a first start, or the disk may have been
+ * replaced. After a lost disk the node must not vote, because it has lost entries that it acknowledged.
  *
  * <p>Confined to one thread.
  */
@@ -106,7 +106,7 @@ public final class MetadataReplica {
         return founder && !joined ? prepareFirstStart() : State.OUTSIDE;
     }
 
-    /** Whether this node is the only founding node, in which case it knows no peer to recover the metadata from. */
+    /** Whether this node is the only founding node, in which case it knows no peer to restore the metadata from. */
     boolean isOnlyFounder() {
         return otherFounders.isEmpty();
     }

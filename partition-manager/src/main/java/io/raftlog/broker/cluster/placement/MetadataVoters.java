@@ -90,7 +90,8 @@ public final class MetadataVoters {
             }
             Set<Integer> more = new TreeSet<>(voters);
             more.add(joining);
-            // If the joining node cannot be added yet, try the next one, so that an unreachable node blocks no others.
+            // If the joining node cannot be added yet, try the next one, so that an unreachable node does not keep
+            // other nodes from joining.
             if (change(more, voters, image)) {
                 return;
             }

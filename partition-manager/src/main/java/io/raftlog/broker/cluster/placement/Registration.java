@@ -127,10 +127,13 @@ public final class Registration {
         return outcome.isDone() ? IDLE_DELAY : RETRY_BACKOFF;
     }
 
-    /** Raises a new cluster to the highest level, because it has no data that an older version would have to read. */
+    /**
+     * Raises a new cluster to the highest level, because it has no data yet that an older raftlog version would have to
+     * read.
+     */
     private void raiseNewCluster() throws InterruptedException, ExecutionException, TimeoutException {
-        // Confirm with a barrier that the cluster is really new. In an existing cluster, raising the level would halt
-        // the nodes that run an older version.
+        // Confirm with a barrier entry in the metadata log that the cluster is really new. In an existing cluster,
+        // raising the level would halt the nodes that run an older version.
         boolean isNew = images.latest().version() == 0
                 && propose(Commands.barrier()) instanceof MetadataReply.Done done
                 && done.version() == 0;

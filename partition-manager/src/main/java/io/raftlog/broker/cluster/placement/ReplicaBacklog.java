@@ -15,11 +15,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The replicas that a node still has to open and to delete, and the choice of the next step.
+ * Holds the replicas that a node still has to open or delete, and chooses the next step.
  *
  * <p>A deletion precedes each opening, so the number of replicas on the node does not grow while obsolete ones remain.
  * Three sort orders take turns to choose the next replica to open. A <i>round</i> is one turn of each order. The orders
- * depend only on the metadata, so all nodes open a partition at about the same time and it can elect a leader.
+ * depend only on the metadata, so all nodes open a partition at about the same time, which lets its replicas elect a
+ * leader.
  *
  * <p>Immutable.
  *
@@ -34,9 +35,10 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
     }
 
     /**
-     * @param hostLoad the number of new partitions whose topics were created from the same host as this partition's
+     * @param hostLoad how many of the cluster's new partitions were requested by the client host that created this
      *     topic
-     * @param connectionLoad like {@code hostLoad}, for the connection that created the topic
+     * @param connectionLoad how many of the cluster's new partitions were requested on the connection that created this
+     *     topic
      */
     record Open(PartitionId partition, long createdAtMs, int hostLoad, int connectionLoad) implements Step {}
 
@@ -46,15 +48,21 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
                     (Open open) -> open.partition().topicId())
             .thenComparingInt(open -> open.partition().partition());
 
-    /** Guarantees that every replica is opened in the end, whatever is created later. */
+    /** Opens the replicas of the oldest topics first, so that no replica is starved by newer topics. */
     private static final Comparator<Open> OLDEST_FIRST =
             Comparator.comparingLong(Open::createdAtMs).thenComparing(BY_ID);
 
-    /** Lets a new topic overtake earlier topics, even if all were created through the same host and connection. */
+    /**
+     * Opens the replicas of the newest topics first. A new topic can then overtake a backlog of older topics, even if
+     * all were created through the same host and connection.
+     */
     private static final Comparator<Open> NEWEST_FIRST =
             Comparator.comparingLong(Open::createdAtMs).reversed().thenComparing(BY_ID);
 
-    /** Lets a topic overtake the topics of another client that keeps creating new ones. */
+    /**
+     * Prefers the topics of the client with the fewest new partitions, so that a client that keeps creating topics does
+     * not starve other clients.
+     */
     private static final Comparator<Open> LEAST_LOADED_CREATOR_FIRST = Comparator.comparingInt(Open::hostLoad)
             .thenComparingInt(Open::connectionLoad)
             .thenComparing(OLDEST_FIRST);
@@ -100,7 +108,10 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
                 : Optional.empty();
     }
 
-    /** The backlog without a step. A failed step uses no turn, so it does not keep the steps behind it waiting. */
+    /**
+     * Returns the backlog without the given step. A failed step does not use up the turn of its sort order, so it does
+     * not delay the following steps.
+     */
     ReplicaBacklog after(Step step, boolean succeeded) {
         int done = succeeded ? 1 : 0;
         return step instanceof Open
@@ -108,7 +119,10 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
                 : new ReplicaBacklog(missing, without(obsolete, step), free + done, opened, deleted + done);
     }
 
-    /** Whether every order has had its turn. From then on, a backlog from newer metadata may replace this one. */
+    /**
+     * Whether each of the three sort orders has chosen a replica to open. From then on, a backlog from newer metadata
+     * may replace this one.
+     */
     boolean hasCompletedRound() {
         return opened >= ORDERS.size() || deleted > ORDERS.size();
     }

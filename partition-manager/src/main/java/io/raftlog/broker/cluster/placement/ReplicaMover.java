@@ -75,7 +75,7 @@ public final class ReplicaMover {
             case REMOVING -> towards(without(assigned, step), step, status.get(), members.get(), image);
             case REVERTING -> {
                 if (members.get().settled() && members.get().voters().equals(Set.copyOf(step.appliedTo(assigned)))) {
-                    // The move completed before it was cancelled.
+                    // The cancellation came too late: the group already has the new voters, so report the move as done.
                     reports.accept(Commands.stepDone(step.in(Reassignment.Phase.ADDING)));
                 } else {
                     towards(assigned, step, status.get(), members.get(), image);
@@ -166,16 +166,16 @@ public final class ReplicaMover {
     }
 
     /**
-     * Whether a majority of these voters is alive. A new configuration needs a majority of its own voters to be
-     * committed (Raft §6); otherwise the group would be stuck.
+     * Whether a majority of these voters is alive. Committing a new configuration requires a majority of the new voters
+     * (Raft §6), so the group would be stuck without that majority.
      */
     private boolean hasLiveQuorum(List<Integer> voters, Reassignment step, RaftGroupStatus status) {
         long alive = status.followers().stream()
                 .filter(follower -> follower.lastContactMs() <= contactTimeout.toMillis())
                 .filter(follower -> voters.contains(follower.nodeId()))
                 .count();
-        // A node that is about to be added counts as alive. Even SHRINKING may add a node, because a move that was in
-        // progress may have removed one of the target voters from the group.
+        // A node that is about to be added counts as alive. Even the SHRINKING phase may have to add a node, because an
+        // interrupted move may have removed one of the wanted voters.
         boolean incomingCounts = step.phase() == Reassignment.Phase.SHRINKING
                 ? status.followers().stream()
                                         .filter(it -> voters.contains(it.nodeId()))

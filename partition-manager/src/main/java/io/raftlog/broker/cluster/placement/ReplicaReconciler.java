@@ -63,7 +63,7 @@ public final class ReplicaReconciler {
     private final Set<PartitionId> unknownGroups = new HashSet<>();
     /** The replicas to delete, in the order in which they were found, so that none waits forever. */
     private final Set<PartitionId> obsolete = new LinkedHashSet<>();
-    /** What remains of the first pass's backlog; null before that pass. */
+    /** The partitions that the first pass found to need work, and that are not done yet; null before the first pass. */
     private @Nullable Set<PartitionId> initialBacklog;
 
     /**
@@ -88,10 +88,10 @@ public final class ReplicaReconciler {
     }
 
     /**
-     * Runs one pass. If the metadata changes, the pass ends as soon as it has completed a round of its backlog, and the
-     * caller must run another. Failures are retried in the next pass.
+     * Runs one pass. If the metadata changes, the pass ends early (see {@link ReplicaBacklog#hasCompletedRound}), and
+     * the caller must run another pass. Failures are retried in the next pass.
      *
-     * @return whether no replica is failing, and the work that the first pass found is done. Later work does not count,
+     * @return true if no replica is failing and all work found by the first pass is done. Later work does not count,
      *     because a node would otherwise never become ready while topics keep being created
      */
     public boolean reconcile(MetadataImage image) {
@@ -190,7 +190,7 @@ public final class ReplicaReconciler {
         return assigned;
     }
 
-    /** The reassignment of a partition, if this node is its incoming replica. */
+    /** Returns the partition's reassignment if it adds a replica on this node. */
     private Optional<Reassignment> incoming(PartitionId id, MetadataImage image) {
         return image.membership().reassignment(id).filter(step -> step.incoming() == nodeId);
     }
@@ -269,7 +269,7 @@ public final class ReplicaReconciler {
         return false;
     }
 
-    /** Continues a partition that has lost its majority, with this node's replica as the only voter. */
+    /** Recovers a partition that has lost its majority, with this node's replica as the only voter. */
     private void takeOver(Reassignment step, boolean quarantined, String name) {
         PartitionId id = step.partition();
         if (quarantined && step.phase() == Reassignment.Phase.RECREATING && !delete(id, name + ", to be recreated")) {
@@ -288,7 +288,8 @@ public final class ReplicaReconciler {
     private void requestRebuild(PartitionId quarantined, MetadataImage image) {
         // A quarantine does not count as a failure, because the node can serve all its other replicas.
         failing.remove(quarantined);
-        // A reassignment to another node is finished first; it may move this replica elsewhere anyway.
+        // Postpone the rebuild while the partition is being reassigned to another node. That reassignment may remove
+        // this replica anyway.
         boolean due = image.membership()
                 .reassignment(quarantined)
                 .map(step -> step.incoming() == nodeId)
@@ -319,8 +320,8 @@ public final class ReplicaReconciler {
     }
 
     /**
-     * Reports the new replicas that have received their first entries. Once a replica is reported, finding it empty is
-     * treated as data loss, so it is reported only after its entries are durable.
+     * Reports the new replicas that have received their first entries. A replica is reported only after its entries are
+     * durable, because a reported replica that is later found empty counts as data loss.
      */
     private void reportBegun(Set<PartitionId> blank) {
         List<PartitionId> begun = new ArrayList<>();

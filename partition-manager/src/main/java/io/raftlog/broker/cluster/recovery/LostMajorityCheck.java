@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * While the metadata group has no leader, asks the other nodes whether they still have their replicas of it. Reports a
- * notice if too few replicas remain to elect a leader. Each call also reveals the called node's {@link Generation}.
+ * While the metadata group has no leader, asks the other nodes whether they still have their metadata replicas. Reports
+ * a notice if too few replicas remain to elect a leader. Each call also reveals the called node's {@link Generation}.
  *
  * <p>Thread-safe.
  */
@@ -66,8 +66,8 @@ public final class LostMajorityCheck {
     }
 
     /**
-     * Calls every known node, and blocks for at most two seconds. When this method returns, this node is fenced if it
-     * has reached a node of a later generation.
+     * Calls every known node, and blocks for at most two seconds. If a called node belongs to a later
+     * {@link Generation}, this node is fenced before the method returns.
      */
     public Map<Integer, MetadataPresence> callAll() {
         List<RaftMember> others = generation.contacts(metadata.members()).stream()
@@ -79,7 +79,10 @@ public final class LostMajorityCheck {
         return nodes;
     }
 
-    /** Only nodes that respond count as having lost their replica, because a silent node may return with it. */
+    /**
+     * Only nodes that respond count as having lost their replica, because a silent node may come back with its replica
+     * intact.
+     */
     static Optional<StatusNotice> noticeOf(Map<Integer, MetadataPresence> nodes) {
         Optional<StatusNotice> notice = Optional.empty();
         for (MetadataPresence holder : nodes.values()) {

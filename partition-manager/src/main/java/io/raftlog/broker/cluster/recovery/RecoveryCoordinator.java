@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@code raftlog cluster recover} on the node that received it: surveys all nodes, plans, and sends the orders. It
- * keeps no state, so after a failure the command can be repeated on any node.
+ * Runs {@code raftlog cluster recover} on the node that received the command. It queries the state of all nodes, plans
+ * the recovery, and sends each surviving node its instructions (a {@code RecoveryOrder}). It keeps no state, so after a
+ * failure the command can be repeated on any node.
  *
  * <p>Thread-safe. One request runs at a time, on a thread of its own.
  */
@@ -42,7 +43,8 @@ public final class RecoveryCoordinator {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(6);
 
     /**
-     * The limit on attempts to propose the recovery. A proposal is refused if the metadata changed after the survey.
+     * The limit on attempts to propose the recovery. A proposal is refused if the metadata has changed since the nodes
+     * were queried.
      */
     private static final int MAX_PROPOSALS = 20;
 
@@ -104,8 +106,8 @@ public final class RecoveryCoordinator {
                 .addAllSurvivors(addresses(survivors))
                 .addAllAbandoned(plan.abandoned())
                 .build();
-        // The winner begins the new generation, so it gets its order last. A survivor that saw the new generation
-        // before it had its order would be fenced.
+        // The winner (the node whose metadata is kept) gets the recovery order last, because it then starts the new
+        // cluster generation. Any other node would be fenced if it saw that generation before receiving the order.
         plan.survivors().stream().filter(id -> id != winner).forEach(id -> send(id, order, ErrorCode.NOT_READY));
         if (winner == 0) {
             recoverPartitions(plan, survivors);
@@ -118,7 +120,10 @@ public final class RecoveryCoordinator {
         return plan;
     }
 
-    /** Surveys every node that this node or a surveyed one knows, and adds them to {@code nodes}. */
+    /**
+     * Queries the state of every known node. Further nodes that the responses name are added to {@code nodes} and
+     * queried too.
+     */
     private Map<Integer, NodeSurvey> surveyAll(Map<Integer, RaftMember> nodes) {
         Map<Integer, NodeSurvey> surveys = new TreeMap<>();
         List<RaftMember> found = metadata.members();
@@ -155,7 +160,7 @@ public final class RecoveryCoordinator {
         return surveys;
     }
 
-    /** Surveys these nodes and this one. */
+    /** Queries the state of the given nodes and of the local node. */
     private Map<Integer, NodeSurvey> survey(Collection<RaftMember> nodes, List<RaftMember> unreachable) {
         SurveyRequest request = SurveyRequest.newBuilder()
                 .addAllUnreachable(addresses(unreachable))
@@ -193,8 +198,8 @@ public final class RecoveryCoordinator {
     }
 
     /**
-     * Recovers partitions through the metadata group, which has a quorum. The command is proposed in the new
-     * generation, so a node can receive it only after it has fenced the lost nodes.
+     * Recovers partitions while the metadata group still has a quorum, by proposing a command to it. The command is
+     * proposed in the new generation, so a node can receive it only after it has fenced the lost nodes.
      */
     private void recoverPartitions(RecoveryPlan shown, List<RaftMember> survivors) {
         try {
@@ -208,7 +213,8 @@ public final class RecoveryCoordinator {
                 RequestException.throwIfPresent(plan.refusal(shown.id(), true));
             }
         } catch (IOException | CompletionException | RequestException e) {
-            // The outcome is unknown even after a refusal, which may be the reply to a duplicate of the command.
+            // The outcome is unknown even after a refusal: the command may have been applied, and only a retry of it
+            // refused.
             throw unavailable(
                     ErrorCode.METADATA_UNAVAILABLE, nodeId, Futures.cause(e).toString());
         }

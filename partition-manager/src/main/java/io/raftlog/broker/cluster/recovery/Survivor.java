@@ -72,7 +72,10 @@ public final class Survivor implements AutoCloseable {
     private static final PeerPort.Method<RecoveryOrder, Empty> ORDER =
             new PeerPort.Method<>("recovery-order", RecoveryOrder.parser(), Empty.parser());
 
-    /** Succeeds only if the called node is issuing the given order. The call has no effect, so any node may make it. */
+    /**
+     * Asks a node to confirm that it is currently sending the given recovery order. The call has no effect, so any node
+     * may make it.
+     */
     private static final PeerPort.Method<RecoveryOrder, Empty> CONFIRM =
             PeerPort.Method.forAnyNode("recovery-confirm", RecoveryOrder.parser(), Empty.parser());
 
@@ -93,7 +96,7 @@ public final class Survivor implements AutoCloseable {
     private final List<PeerPort.Registration> served;
     private final CompletableFuture<Void> restart = new CompletableFuture<>();
 
-    /** The orders that this node is sending to others. */
+    /** The recovery orders that this node is sending to other nodes. */
     private final Set<RecoveryOrder> issuing = ConcurrentHashMap.newKeySet();
 
     private final ExecutorService calls = new ThreadPoolExecutor(
@@ -114,7 +117,7 @@ public final class Survivor implements AutoCloseable {
 
     private volatile List<StatusNotice> notices = List.of();
 
-    /** Starts serving the calls of coordinators. */
+    /** Starts serving the calls of recovery coordinators. */
     public Survivor(
             RaftMember self,
             HostedMetadataGroup metadata,
@@ -180,7 +183,10 @@ public final class Survivor implements AutoCloseable {
         return survey.build();
     }
 
-    /** Replays the metadata group's Raft log, unless it still ends with the same entry as for the previous survey. */
+    /**
+     * Replays the metadata group's Raft log. Returns the cached result if the log's last entry has not changed since
+     * the previous replay.
+     */
     private ByteString replay(EntryPosition last) throws IOException {
         Replayed known = latestReplay.get();
         if (known != null && known.last().equals(last)) {
@@ -206,7 +212,10 @@ public final class Survivor implements AutoCloseable {
                 .orElseGet(() -> describeNotOpen(id.asUuid()));
     }
 
-    /** A quarantine moves the Raft log away, so a replica that still has one may be intact. */
+    /**
+     * Describes a replica that is not open. Quarantining a replica moves its Raft log away, so a replica that still has
+     * its log is reported as merely closed.
+     */
     private ReplicaSurvey.Builder describeNotOpen(UUID groupId) {
         boolean mayBeIntact = directory.hasRaftLog(groupId);
         return ReplicaSurvey.newBuilder().setClosed(mayBeIntact).setQuarantined(!mayBeIntact);
@@ -221,8 +230,8 @@ public final class Survivor implements AutoCloseable {
 
     /**
      * Calls nodes that a caller has named, and returns those that respond. Only known nodes are called, and only at
-     * their known addresses, because the peer port remembers each address that it calls, and a response can fence this
-     * node.
+     * their known addresses. Arbitrary addresses would be unsafe: the peer port remembers each address that it calls,
+     * and a response can fence this node.
      */
     private <Q extends Message, R extends Message> Set<Integer> responding(
             List<Integer> nodeIds, MetadataImage replayed, PeerPort.Method<Q, R> method, Q request) {
@@ -234,7 +243,9 @@ public final class Survivor implements AutoCloseable {
                 .keySet();
     }
 
-    /** Gives an order to a survivor, which may be this node. Returns when the survivor has recorded it. */
+    /**
+     * Sends a recovery order to a surviving node, which may be this node. Returns when the survivor has recorded it.
+     */
     void issue(int nodeId, RecoveryOrder order, Duration timeout) throws IOException {
         if (nodeId == self.nodeId()) {
             accept(order);
@@ -249,8 +260,8 @@ public final class Survivor implements AutoCloseable {
     }
 
     /**
-     * Returns the order if its coordinator confirms it. Any caller can claim a node's id, and one forged order would
-     * fence the other nodes of a healthy cluster.
+     * Returns the recovery order if its coordinator confirms having sent it. The check is needed because any caller can
+     * claim a node's id, and one forged order would fence the other nodes of a healthy cluster.
      */
     private RecoveryOrder confirmed(RecoveryOrder order) throws IOException {
         MetadataImage replayed = MetadataReplay.imageOf(survey(SurveyRequest.getDefaultInstance()));
@@ -272,8 +283,8 @@ public final class Survivor implements AutoCloseable {
     }
 
     /**
-     * Records an order. The node whose metadata is kept gets its order last, and its {@link #run} then begins the
-     * recovery.
+     * Records a recovery order. The last node to get the order is the one whose metadata is kept. On that node,
+     * {@link #run} then begins the recovery.
      */
     private Empty accept(RecoveryOrder order) throws IOException {
         long term = RecoveryPlan.termOf(order.getGeneration());
@@ -281,7 +292,8 @@ public final class Survivor implements AutoCloseable {
             throw new IOException("a recovery cannot continue in term " + term);
         }
         if (order.getMetadataWinner() == self.nodeId()) {
-            // Nothing may enter the Raft log that the state machine cannot apply.
+            // Check the command first, because the Raft log must never contain an entry that the state machine cannot
+            // apply.
             if (!MetadataCodec.decodeCommand(command(order)).getMembership().hasRecover()) {
                 throw new IOException("the order has no command for the recovery");
             }
@@ -299,7 +311,10 @@ public final class Survivor implements AutoCloseable {
         return MetadataCodec.encodeCommand(order.getCommand(), Commands.RECOVERY_LEVEL);
     }
 
-    /** Executes an order that is due, or had begun before a crash. Returns the delay before the next run. */
+    /**
+     * Executes a recovery order that is due, or resumes one that a crash interrupted. Returns the delay before the next
+     * run.
+     */
     public Duration run() {
         try {
             if (generation.prepared().getMetadataWinner() == self.nodeId()) {
@@ -322,7 +337,7 @@ public final class Survivor implements AutoCloseable {
         }
     }
 
-    /** Reports an order that this node fails to execute, as on a full disk. */
+    /** Returns a notice while this node fails to execute a recovery order, for example because its disk is full. */
     public List<StatusNotice> notices() {
         return notices;
     }
@@ -340,7 +355,10 @@ public final class Survivor implements AutoCloseable {
         restart.complete(null);
     }
 
-    /** Completes when the node must restart, because all that it has derived from the old metadata is obsolete. */
+    /**
+     * Completes when the node must restart, because the recovery has invalidated all state derived from the old
+     * metadata.
+     */
     public CompletableFuture<Void> restart() {
         return restart;
     }

@@ -1,4 +1,4 @@
-/** Continues a cluster that has lost a majority, with the replicas that are left. */
+/** Recovers a cluster that has lost a majority, using the remaining replicas. */
 @NullMarked
 package io.raftlog.broker.cluster.recovery;
 

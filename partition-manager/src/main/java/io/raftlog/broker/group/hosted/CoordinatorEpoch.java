@@ -115,7 +115,8 @@ final class CoordinatorEpoch implements AutoCloseable {
     }
 
     /**
-     * Runs a write operation in a producer's transaction. It takes effect only when {@link #endTransaction} commits.
+     * Runs a write operation in a producer's transaction. The write takes effect only when {@link #endTransaction}
+     * commits the transaction.
      */
     <T> CompletableFuture<T> write(
             String name,
@@ -146,9 +147,7 @@ final class CoordinatorEpoch implements AutoCloseable {
                 (short) 0);
     }
 
-    /**
-     * @param operation receives the committed offset of the group log, up to which records are on disk on a majority
-     */
+    /** @param operation receives the group log's high watermark: the records below it are on disk on a majority */
     <T> CompletableFuture<T> read(String name, BiFunction<GroupOperations, Long, T> operation) {
         return runtime.scheduleReadOperation(
                 name, SHARD, (shard, committed) -> operation.apply(shard.operations(), committed));

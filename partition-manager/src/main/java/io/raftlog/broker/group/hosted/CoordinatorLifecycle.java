@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the group coordinator when this node becomes the leader of the metadata group, with a new {@link
- * CoordinatorEpoch} for each term as leader, and closes it afterwards.
+ * Opens the group coordinator when this node becomes the leader of the metadata group, and closes the coordinator when
+ * the node loses leadership. Each term as leader gets a new {@link CoordinatorEpoch}.
  *
  * <p>Thread-safe.
  */
@@ -174,7 +174,8 @@ final class CoordinatorLifecycle implements MetadataLeadership {
     private void restart(long id, GroupLog log, long epoch, Throwable failure) {
         if (leading == id && epoch == openEpoch) {
             LOG.warn("restarting the group coordinator: {}", failure.toString());
-            // Every pending append of the epoch fails and calls this method. Restart only for the first.
+            // This method is called once for each failed append of the epoch. Clear the epoch, so that only the first
+            // call restarts the coordinator.
             openEpoch = NOT_OPEN;
             open(id, log);
         }

@@ -32,7 +32,7 @@ final class CoordinatorRefusals {
     /**
      * Translates an exception of the Kafka library; empty if it is unexpected.
      *
-     * @param applied whether the operation was applied in memory, so that it may still be committed
+     * @param applied whether the operation was already applied in memory. If so, it may still be committed
      */
     static Optional<Refusal> of(Throwable cause, String groupId, boolean applied, GroupLimits limits) {
         String group = "group \"" + groupId + "\"";

@@ -14,16 +14,16 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 
 /**
- * Deletes a group's {@linkplain GroupNote notes} when the group is deleted, whether by a timer of Kafka's coordinator
- * library, by a user, or by the removal of its last offset. Leftover notes would make the group appear to still exist,
- * and would be inherited by a later group with the same name.
+ * Deletes a group's {@linkplain GroupNote notes} (raftlog's own records) together with the group. A group can be
+ * deleted by a timer of the Kafka library, by a user, or by the removal of its last offset. Leftover notes would make
+ * the group appear to still exist, and would be inherited by a later group with the same name.
  *
  * <p>Confined to the coordinator's thread.
  */
 record DeletedGroupNotes(GroupIndex index) {
     private record OffsetKey(String topic, int partition) {}
 
-    /** Returns the result with added tombstones for the notes of the groups that it deletes. */
+    /** If the result deletes groups, adds tombstones for the notes of those groups to the result. */
     <T> CoordinatorResult<T, CoordinatorRecord> clear(CoordinatorResult<T, CoordinatorRecord> result) {
         Set<String> deleted = deletedBy(result.records());
         if (deleted.isEmpty()) {
@@ -57,7 +57,8 @@ record DeletedGroupNotes(GroupIndex index) {
                 hasMetadata.put(group.groupId(), exists);
                 deleted.add(group.groupId());
             } else if (record.key() instanceof GroupMetadataKey group) {
-                // This key is also written when a group that only had offsets gets its first member.
+                // The group may still exist, so it is checked below: this key is also written when a group that only
+                // had offsets gets its first member.
                 deleted.add(group.group());
             } else if (record.key() instanceof OffsetCommitKey offset) {
                 offsets.computeIfAbsent(offset.group(), group -> new HashMap<>())

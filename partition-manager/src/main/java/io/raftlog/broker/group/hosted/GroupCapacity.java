@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  * <p>An operation is admitted as soon as enough groups can be evicted. The eviction runs afterwards as a separate
  * operation, so that its records do not count against the batch size limit of the admitted operation.
  *
- * <p>The heap that groups take has a limit as well. At that limit no group or member is added. Existing ones may grow
- * by another quarter, so that they can still rebalance.
+ * <p>The heap usage of groups is limited as well. At that limit no group or member is added. Existing groups may exceed
+ * the limit by a quarter, so that they can still rebalance.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -51,7 +51,10 @@ final class GroupCapacity {
     /** The interval at which classic members are counted, and idle groups evicted, while memory is scarce. */
     private static final long RECOUNT_INTERVAL_MS = 1_000;
 
-    /** A classic member's rejoin or sync up to this size is always admitted. It at most doubles the member's heap. */
+    /**
+     * A classic member's JoinGroup (to rejoin) or SyncGroup request up to this size is always admitted. Such a request
+     * at most doubles the member's heap usage.
+     */
     private static final long SMALL_REQUEST_BYTES = 2L * LibraryGroups.MEMBER_BYTES;
 
     /**
@@ -60,16 +63,19 @@ final class GroupCapacity {
      */
     private static final int MAX_PROTOCOL_BYTES = 1 << 20;
 
-    /** An atomic write is one Raft entry. */
+    /** The size limit of an atomic write, which must fit into one Raft entry. */
     static final int MAX_WRITE_BYTES = RaftGroupHandle.MAX_COMMAND_BYTES;
 
     /**
-     * The limit on {@link LibraryGroups#taskInputs}. It also bounds the number of tasks, because an assignment with
-     * more tasks could not be stored.
+     * The maximum number of (task, source topic) pairs in a streams group; see {@link LibraryGroups#taskInputs}. This
+     * also limits the number of tasks. An assignment with more tasks would be too large to store.
      */
     private static final int MAX_TASK_INPUTS = 100_000;
 
-    /** After a search finds no evictable group, the next search is delayed by 1 ms per this many groups. */
+    /**
+     * Sets the backoff after a search that finds no evictable group. The backoff in milliseconds is the number of
+     * groups divided by this value.
+     */
     private static final int GROUPS_PER_BACKOFF_MS = 50;
 
     private final GroupCoordinatorShard library;
@@ -83,10 +89,12 @@ final class GroupCapacity {
 
     private long nextSearchMs = Long.MIN_VALUE;
 
-    /** The heap of classic groups and their members at the last count. */
+    /** The estimated heap bytes of classic groups and their members, as of the last {@link #countClassicMembers}. */
     private long countedBytes;
 
-    /** The heap that new groups and classic members may have added since the last count. */
+    /**
+     * The heap bytes that new groups and classic members may have added since the last {@link #countClassicMembers}.
+     */
     private long uncountedBytes;
 
     private long nextCountMs = Long.MIN_VALUE;
@@ -184,7 +192,8 @@ final class GroupCapacity {
 
     /**
      * Throws {@link RequestException} unless there is room for the records of an operation. A result that the Kafka
-     * library has applied in place cannot be refused, so its request is checked instead.
+     * library has already applied in memory always passes, because it is too late to refuse it. Such operations are
+     * checked before they run.
      */
     void requireRoomFor(CoordinatorResult<?, CoordinatorRecord> result) {
         if (!result.replayRecords() || result.records().isEmpty()) {
@@ -200,9 +209,9 @@ final class GroupCapacity {
     }
 
     /**
-     * Refuses records that exceed the size limit of one write. The runtime would refuse them only after serializing
-     * them all. That could take gigabytes even for a small request, because the records repeat the ids of groups and
-     * subtopologies.
+     * Refuses records that exceed the size limit of one write. Kafka's coordinator runtime would refuse the records
+     * only after serializing them all. Serializing could take gigabytes even for a small request, because the records
+     * repeat the ids of groups and subtopologies.
      */
     private static void requireWritable(List<CoordinatorRecord> records) {
         long bytes = 0;
@@ -262,7 +271,10 @@ final class GroupCapacity {
         return new HostedGroups.Usage(usedBytes(), (long) GroupLimits.OFFSET_BYTES * index.offsetCount());
     }
 
-    /** Eviction starts at 90% of the limit, so that idle groups go before anything is refused. */
+    /**
+     * Whether groups use more than 90% of their heap limit. Eviction starts there, so that idle groups are evicted
+     * before any request is refused.
+     */
     private boolean isScarce() {
         return usedBytes() > limits.bytes() / 10 * 9;
     }

@@ -59,7 +59,9 @@ final class GroupDescriber {
     private final Supplier<MetadataImage> image;
     private final Time time;
 
-    /** The last heartbeat of each SDK member. They are only displayed, so they are not replicated. */
+    /**
+     * The last heartbeat of each SDK member. This map is not replicated, because it is only used to describe groups.
+     */
     private final Map<MemberKey, LastHeartbeat> heartbeats = new HashMap<>();
 
     GroupDescriber(
@@ -77,7 +79,8 @@ final class GroupDescriber {
     }
 
     void onHeartbeat(MemberKey member, GroupHeartbeatRequest request) {
-        // Copy the known fields, and no more entries than the member has partitions: a request can be large.
+        // The request can be large, so keep only its known fields, and only as many progress entries as the member has
+        // partitions.
         List<MemberProgress> progress = request.getProgressList().stream()
                 .limit(Math.max(1, index.owned(member).size()))
                 .map(sent -> MemberProgress.newBuilder()
@@ -119,7 +122,7 @@ final class GroupDescriber {
                 .setGroupId(groupId);
     }
 
-    /** Throws if {@link #describe} would, without the cost of describing assignments. */
+    /** Throws if there is no such group. This is cheaper than {@link #describe}, which also builds the assignments. */
     void requireExists(String groupId, long committed) {
         if (groups.stateOfModernGroup(groupId, committed).isEmpty()
                 && findClassic(groupId, committed).isEmpty()
@@ -189,7 +192,7 @@ final class GroupDescriber {
         if (group.topology() != null && group.topology().subtopologies() != null) {
             group.topology().subtopologies().forEach(one -> sources.put(one.subtopologyId(), sourceTopics(one)));
         }
-        // All members share this object.
+        // All members of a streams group have the same subscription, so build it once.
         Subscription subscription = Subscription.newBuilder()
                 .addAllTopics(sources.values().stream()
                         .flatMap(List::stream)

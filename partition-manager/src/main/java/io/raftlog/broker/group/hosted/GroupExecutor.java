@@ -7,8 +7,9 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 
 /**
- * Adds rebalance notes to the results of the Kafka library's background tasks, such as matching topics against a
- * pattern, and admits these results like those of requests.
+ * Wraps the executor of the Kafka library's background tasks, such as matching topics against a pattern. If a task's
+ * result starts a rebalance, this class adds an entry to the rebalance history. It also checks each result against the
+ * capacity limits.
  *
  * <p>Confined to the coordinator's thread.
  *

@@ -75,7 +75,9 @@ final class GroupIndex {
     private final TimelineInteger offsetCount;
     private final TimelineHashMap<String, Long> lastUsedMs;
 
-    /** @param waiters the members' long polls; a member is woken when its next heartbeat would change its assignment */
+    /**
+     * @param waiters the members' long polls; a member is woken when its next heartbeat would return a new assignment
+     */
     GroupIndex(SnapshotRegistry registry, HeartbeatWaiters waiters) {
 
         this.waiters = waiters;
@@ -206,10 +208,11 @@ final class GroupIndex {
     }
 
     /**
-     * Completes with true once the member's next heartbeat would change its assignment or report its removal. Completes
-     * with false if the member starts another wait, or if this node stops being the coordinator.
+     * Completes with true once the member's next heartbeat would return a new assignment, or report that the member was
+     * removed. Completes with false if the member starts another wait, or if this node stops being the coordinator.
      *
-     * @param assignsImmediately whether the next heartbeat computes a pending target assignment without delay
+     * @param assignsImmediately whether the Kafka library recomputes an outdated target assignment on the next
+     *     heartbeat, instead of after a delay
      */
     CompletableFuture<Boolean> awaitAssignmentChange(MemberKey member, boolean assignsImmediately) {
         CompletableFuture<Boolean> changed = waiters.await(member);
@@ -314,8 +317,8 @@ final class GroupIndex {
     }
 
     /**
-     * Indexes the records of classic groups. The Kafka library changes such a group in place, and writes its record
-     * without replaying it.
+     * Indexes the records of classic groups. These records never reach {@code replay}, because the Kafka library
+     * changes a classic group directly in memory.
      */
     void observe(CoordinatorResult<?, CoordinatorRecord> result) {
         if (!result.replayRecords()) {

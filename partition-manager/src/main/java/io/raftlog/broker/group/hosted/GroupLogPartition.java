@@ -115,7 +115,7 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
             size += one.record().key().remaining() + value.remaining();
         }
         if (snapshot.endOffset() > 0) {
-            // The runtime's offsets start at 0, so they are updated only for a non-empty log.
+            // An empty log needs no update, because the runtime's written and committed offsets already start at 0.
             playback.updateLastWrittenOffset(snapshot.endOffset());
             playback.updateLastCommittedOffset(snapshot.endOffset());
         }
@@ -146,8 +146,9 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
 
     /**
      * Rejects transactional batches that arrive too late. Offsets that arrive after their transaction has ended would
-     * stay pending forever, and a late marker would end the producer's next transaction. The check is free of races,
-     * because this thread appends both offsets and markers, and this node has applied every acknowledged command.
+     * stay pending forever, and a late marker would end the producer's next transaction. The check cannot race with a
+     * marker, because one thread appends both offsets and markers. It sees the current phase, because this node has
+     * applied every acknowledged metadata command.
      */
     private void requireMatchingPhase(MemoryRecords records) {
         for (MutableRecordBatch batch : records.batches()) {

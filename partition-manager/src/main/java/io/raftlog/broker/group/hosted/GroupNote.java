@@ -20,9 +20,9 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * A record that raftlog adds to those of Kafka's coordinator library: a rebalance, a reset, or the partition count of a
- * topic. It is written to the group log together with the library's records, so that both change atomically.
- * {@link GroupRecordSerde} encodes it, because the library's serializer accepts only its own messages.
+ * A record of raftlog's own in the group log. It describes a rebalance, an offset reset, or the partition count of a
+ * topic. A note is written together with the records of Kafka's coordinator library, so that both change atomically.
+ * {@link GroupRecordSerde} encodes notes, because the library's serializer accepts only its own messages.
  *
  * <p>Immutable.
  */

@@ -60,8 +60,8 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
  */
 final class GroupOperations {
     /**
-     * A member that is waiting for partitions divides its heartbeat interval by this factor, because those partitions
-     * are not consumed until it gets them.
+     * A member that is waiting for partitions divides its heartbeat interval by this factor, because nobody consumes
+     * those partitions until a heartbeat response assigns them.
      */
     private static final int WAITING_HEARTBEAT_SPEEDUP = 5;
 
@@ -270,13 +270,13 @@ final class GroupOperations {
         }
         Map<PartitionId, Refusal> refused = new HashMap<>();
         List<Offset> accepted = validate(commit, refused);
-        // Commit even if no offset was accepted, so that the Kafka library checks whether the member is fenced.
+        // Call the Kafka library even if no offset was accepted, so that it checks whether the member is fenced.
         return commit(commit.groupId(), commit.member(), accepted, refused, List.of());
     }
 
     /**
-     * Commits offsets in a transaction, either all or none. No notes are written, because they would become part of the
-     * transaction.
+     * Commits offsets in a transaction, either all or none. No {@link GroupNote} is written, because it would become
+     * part of the transaction.
      */
     CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> commitInTransaction(
             Commit commit, TransactionalProducer producer) {
@@ -299,8 +299,8 @@ final class GroupOperations {
     }
 
     /**
-     * @param topicIds the topic ids by name. The Kafka library stores no topic id with a transactional offset, and
-     *     without the id the offset would also apply to a later topic of that name
+     * @param topicIds the topic ids by name. They are added to the offsets, because the Kafka library stores a
+     *     transactional offset without a topic id. Such an offset would also apply to a later topic of that name
      */
     CoordinatorResult<TxnOffsetCommitResponseData, CoordinatorRecord> commitInTransaction(
             AuthorizableRequestContext context, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
@@ -397,7 +397,7 @@ final class GroupOperations {
                 .map(to -> committed.getOrDefault(to.partition(), Offset.none(to.partition(), to.topic())))
                 .toList();
         if (offsetsIn(previous).equals(offsetsIn(targets))) {
-            // The reset changes nothing. Keep the note of the previous reset, so that it can still be undone.
+            // This reset changes nothing. Do not record it, so that the previous reset can still be undone.
             requireNoMembers(groupId);
             return new CoordinatorResult<>(List.of(), Map.of());
         }

@@ -52,7 +52,9 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     private final GroupCapacity capacity;
     /** The records of open transactions, by producer id. They are added to the index when their transaction commits. */
     private final GroupMaps<Long, ApiMessage, CoordinatorRecord> pending;
-    /** The same records by their key, so that a deletion does not visit every open transaction. */
+    /**
+     * The records of open transactions, by record key, so that deleting an offset need not scan every open transaction.
+     */
     private final GroupMaps<ApiMessage, Long, CoordinatorRecord> pendingByKey;
 
     private MetadataImage topics;
@@ -82,7 +84,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         return operations;
     }
 
-    /** Runs an operation, and {@linkplain #admit admits} its result. */
+    /** Runs an operation, and checks with {@link #admit} that there is room for its records. */
     <T> CoordinatorResult<T, CoordinatorRecord> write(
             Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
         long joins = operations.guards().joins();
@@ -97,9 +99,10 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     }
 
     /**
-     * Frees the group that a refused join has left in memory. The library builds the group before it returns the join's
-     * records, and the latest snapshot retains the group until a later write commits. This method therefore schedules a
-     * no-op write. Reverting to the snapshot instead would also undo the operations whose batch is still open.
+     * Frees the group that a refused join has left in memory. The Kafka library creates the group before the join can
+     * be refused. Its latest in-memory snapshot then retains the group until another write commits, so this method
+     * schedules a no-op write. Reverting to the snapshot instead would also undo other operations whose records are not
+     * yet appended.
      */
     private void releaseSnapshot() {
         timer.scheduleIfAbsent(
@@ -110,7 +113,10 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 () -> new CoordinatorResult<>(List.of(GroupNote.tombstone(NoteKey.getDefaultInstance()))));
     }
 
-    /** Deletes the notes of the groups that a result deletes, and throws if there is no room for its records. */
+    /**
+     * Prepares a result for writing: adds tombstones for the notes of deleted groups, and throws if the records would
+     * exceed a capacity limit.
+     */
     private <T> CoordinatorResult<T, CoordinatorRecord> admit(CoordinatorResult<T, CoordinatorRecord> generated) {
         var result = deletedNotes.clear(generated);
         capacity.requireRoomFor(result);

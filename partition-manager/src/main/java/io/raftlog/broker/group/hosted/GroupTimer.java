@@ -19,8 +19,9 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorTimer;
  * Wraps the coordinator's timer. It adds rebalance notes to the results of timeouts (session timeout, rebalance
  * timeout, deletion of an empty group), and substitutes the SDK's session timeout for SDK members.
  *
- * <p>It also measures the timeouts with long keys. The library schedules a member's timeouts before its records are
- * written, so they outlive a refused request, and no record accounts for them.
+ * <p>This class also estimates the heap usage of timeouts with long keys. The Kafka library schedules a member's
+ * timeouts before it writes the member's records. If the request is refused, the timeouts remain, and an estimate based
+ * on records would miss them.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -28,12 +29,15 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
     private static final int MEMBER_ID_CHARS = 36;
     private static final String SESSION_TIMEOUT = "session-timeout-";
 
-    /** A timeout with a key up to this length is part of the estimate for its member. */
+    /**
+     * A timeout with a key up to this length is not counted separately, because the heap estimate of its member
+     * includes it.
+     */
     private static final int ORDINARY_KEY_CHARS = 256;
 
     /**
-     * A key is in memory three times: as the timeout's key, as the ids that it contains, and in this class. Each
-     * character takes up to two bytes.
+     * Three copies of a timeout's key, at up to two bytes per character. The copies are the key in the timer, the ids
+     * that the key was built from, and the key in this class.
      */
     private static final long BYTES_PER_KEY_CHAR = 6;
 
@@ -97,7 +101,8 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
     }
 
     /**
-     * Counts a timeout's heap until it fires. The returned operation adds notes to the result and admits the result.
+     * Counts a timeout's heap usage until the timeout fires. The returned operation also records any rebalance that the
+     * timeout causes, and checks the records against the capacity limits.
      */
     private TimeoutOperation<CoordinatorRecord> track(
             String key, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
@@ -113,8 +118,8 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
                 if (retry) {
                     throw refused;
                 }
-                // Drop the result here, because the runtime would drop it and also log an error. The next heartbeat
-                // gets the refusal.
+                // Do not rethrow: without a retry, Kafka's runtime would only log an error. The client gets the refusal
+                // with its next heartbeat.
                 return new CoordinatorResult<>(List.of());
             }
         };

@@ -34,13 +34,19 @@ import org.jspecify.annotations.Nullable;
 final class HeartbeatValidator {
     private static final int NO_REBALANCE_TIMEOUT = -1;
 
-    /** The Kafka library derives partition counts in cubic time. */
+    /** Limits a topology's size, because the Kafka library takes cubic time to derive its partition counts. */
     private static final int MAX_SUBTOPOLOGIES = 1_000;
 
-    /** The limit on {@link #steps}. A chain of {@link #MAX_SUBTOPOLOGIES} subtopologies needs a fifth of it. */
+    /**
+     * Limits the work of deriving a topology's partition counts, as estimated by {@link #steps}. A chain of
+     * {@link #MAX_SUBTOPOLOGIES} subtopologies needs a fifth of this limit.
+     */
     private static final long MAX_TOPOLOGY_STEPS = 5_000_000;
 
-    /** The assignor compares these ids for each task. Kafka Streams uses small numbers. */
+    /**
+     * Long subtopology ids would slow the assignor, which compares them for each task. The ids that Kafka Streams
+     * generates are small numbers.
+     */
     private static final int MAX_SUBTOPOLOGY_ID_CHARS = 255;
 
     private HeartbeatValidator() {}
@@ -126,7 +132,9 @@ final class HeartbeatValidator {
                 "a list of tasks repeats a subtopology");
     }
 
-    /** Refuses the topologies on which the Kafka library fails with an internal error. Kafka does not check these. */
+    /**
+     * Refuses the topologies on which the Kafka library fails with an internal error. Kafka's broker has no such check.
+     */
     private static void validateStructure(List<Subtopology> subtopologies) {
         requireValidTopology(isDistinct(subtopologies, Subtopology::subtopologyId), "repeats a subtopology id");
         for (Subtopology subtopology : subtopologies) {
@@ -177,8 +185,9 @@ final class HeartbeatValidator {
     }
 
     /**
-     * An upper bound for the steps in which the library derives the partition counts of repartition topics. In each
-     * round it visits all sources of a subtopology for each of its sinks, and it may need a round for each subtopology.
+     * Returns an upper bound on the steps that the Kafka library needs to derive the partition counts of repartition
+     * topics. The library may need one round per subtopology. Each round visits every (source, sink) pair of every
+     * subtopology.
      */
     private static long steps(List<Subtopology> subtopologies) {
         return subtopologies.size()

@@ -132,12 +132,15 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         return settings;
     }
 
-    /** The estimated heap of all groups, as measured after the previous call; 0 unless this node coordinates. */
+    /**
+     * The estimated heap bytes of all groups; 0 unless this node coordinates. Each call starts a measurement in the
+     * background, and returns the previous result.
+     */
     public long groupBytes() {
         return usage().groupBytes();
     }
 
-    /** Like {@link #groupBytes}, for the committed offsets. */
+    /** The estimated heap bytes of all committed offsets, from the last measurement; 0 unless this node coordinates. */
     public long offsetBytes() {
         return usage().offsetBytes();
     }
@@ -187,7 +190,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     @Override
     public CompletableFuture<Boolean> awaitAssignmentChange(String groupId, UUID memberId, Duration timeout) {
         var member = new MemberKey(groupId, memberId.toString());
-        // The wait does not count as a request in flight: each member has at most one.
+        // The wait does not count against the limit on requests in flight, because each member has at most one wait.
         return read(groupId, "await-assignment", (operations, end) -> operations.awaitAssignmentChange(member))
                 .thenCompose(changed -> changed.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
                         .thenApplyAsync(Function.identity(), callbacks));
@@ -280,8 +283,8 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     }
 
     /**
-     * Completes once a majority has confirmed that this node is still the coordinator. Offsets are read only after
-     * that: a new coordinator may have accepted commits that this node does not know of.
+     * Completes once a majority has confirmed that this node is still the coordinator. Reads of offsets must wait for
+     * this confirmation, because a new coordinator may have accepted commits that this node does not know of.
      */
     CompletableFuture<Void> confirmLeadership() {
         return submit(epoch -> epoch.confirmLeadership().exceptionally(failure -> {
@@ -289,7 +292,9 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         }));
     }
 
-    /** Runs a task on the current epoch. Fails with Kafka's exceptions. */
+    /**
+     * Runs a task on the current coordinator epoch. The future fails with Kafka's exceptions, which are not translated.
+     */
     <T> CompletableFuture<T> submit(Function<CoordinatorEpoch, CompletableFuture<T>> task) {
         CoordinatorEpoch epoch = lifecycle.epoch();
         if (epoch == null) {

@@ -104,7 +104,7 @@ public final class KafkaGroups {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaGroups.class);
     /** The first version of TxnOffsetCommit that supports TRANSACTION_ABORTABLE (KIP-890). */
     private static final short FIRST_VERSION_WITH_ABORTABLE = 4;
-    /** The id of a classic member is its instance id or client id, followed by a hyphen and a UUID. */
+    /** The length of a hyphen and a UUID. A classic member's id is its instance id or client id plus this suffix. */
     private static final int MEMBER_ID_SUFFIX_BYTES = 37;
 
     /**
@@ -133,8 +133,8 @@ public final class KafkaGroups {
             return CompletableFuture.completedFuture(
                     new JoinGroupResponseData().setMemberId(request.memberId()).setErrorCode(invalid.code()));
         }
-        // The coordinator counts the members that support each protocol. A duplicate would count twice, and no protocol
-        // would be selected.
+        // Remove duplicate protocols. The coordinator selects a protocol only if its number of supporters equals the
+        // number of members, and a duplicate would count this member twice.
         Set<String> protocols = new HashSet<>();
         request.protocols().removeIf(protocol -> !protocols.add(protocol.name()));
         CompletableFuture<JoinGroupResponseData> joined = new CompletableFuture<>();
@@ -163,7 +163,8 @@ public final class KafkaGroups {
         if (request.groupId().isEmpty()) {
             return Errors.INVALID_GROUP_ID;
         }
-        // A member id that is too long for a protocol string would fail the responses and records of its whole group.
+        // If the member id exceeded Kafka's string length limit, the responses and records of the whole group could not
+        // be serialized.
         String memberIdPrefix = Objects.requireNonNullElse(request.groupInstanceId(), clientId);
         if (Utils.utf8Length(memberIdPrefix) + MEMBER_ID_SUFFIX_BYTES > Names.MAX_ID_BYTES) {
             return Errors.INVALID_REQUEST;
@@ -429,7 +430,8 @@ public final class KafkaGroups {
             RequestContext context, OffsetFetchRequestGroup request, boolean stable) {
         OffsetFetchRequestGroup known = request.duplicate();
         if (request.memberId() == null && request.memberEpoch() >= 0) {
-            // The Kafka library looks up the member of a request that has an epoch, and fails on a null id.
+            // If the request has a member epoch, the Kafka library looks up the member, and would fail on a null member
+            // id.
             known.setMemberId("");
         }
         List<OffsetFetchResponseTopics> unknown = new ArrayList<>();

@@ -24,19 +24,22 @@ import org.apache.kafka.coordinator.group.streams.StreamsTopology;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the state of the Kafka library that no record shows: the members of classic groups, which are written only
- * when a rebalance completes, and the tasks of streams groups. The library has no accessor for its groups, so this class
- * reads a private field.
+ * Measures the Kafka library's state that cannot be derived from the records: the tasks of streams groups, and the
+ * members of classic groups. Classic members are written only when a rebalance completes. The library has no accessor
+ * for its groups, so this class reads a private field.
  *
  * <p>Confined to the coordinator's thread.
  */
 final class LibraryGroups {
-    /** A classic member without its strings and metadata. */
+    /** The estimated heap bytes of a classic member, without its strings and metadata. */
     static final int MEMBER_BYTES = 2 * RecordCosts.MEMBER_BYTES;
 
     private final GroupMetadataManager groups;
 
-    /** The largest cost of a pending member (KIP-394), whose id the library does not reveal. */
+    /**
+     * The heap bytes charged for each pending member (KIP-394). The Kafka library does not expose the ids of pending
+     * members, so each is charged as much as the largest recent joining member.
+     */
     private long pendingMemberBytes;
 
     LibraryGroups(GroupCoordinatorShard library) {
@@ -74,7 +77,10 @@ final class LibraryGroups {
         }
     }
 
-    /** Estimates the heap that a join takes, and remembers it in case the member stays pending. */
+    /**
+     * Estimates the heap bytes that a join adds. Also updates {@link #pendingMemberBytes}, in case the member stays
+     * pending.
+     */
     long bytesOfJoin(String clientId, JoinGroupRequestData request) {
         long bytes = bytesOfMember(request.groupId(), clientId, Optional.ofNullable(request.groupInstanceId()));
         pendingMemberBytes = Math.max(pendingMemberBytes, bytes);
@@ -89,7 +95,8 @@ final class LibraryGroups {
     /**
      * Estimates the heap of all classic groups and their members. It visits every group.
      *
-     * @param hasRecords whether a group's records are counted already. A refused commit leaves a group without any.
+     * @param hasRecords whether a group has records, which are counted elsewhere. A refused commit can leave a group in
+     *     memory that has no records
      */
     long bytesOfClassicGroups(Predicate<String> hasRecords) {
         long bytes = 0;
@@ -126,7 +133,8 @@ final class LibraryGroups {
         for (JoinGroupRequestProtocol protocol : protocols) {
             byte[] metadata = protocol.metadata();
             bytes += RecordCosts.TOPIC_BYTES + protocol.name().length() + metadata.length;
-            // A consumer's metadata begins with its version and its number of topics. The library parses one protocol.
+            // A consumer's metadata begins with its version and its number of topics. Take the largest number, because
+            // the Kafka library parses the topics of only one protocol.
             if (metadata.length >= Short.BYTES + Integer.BYTES) {
                 int announced = ByteBuffer.wrap(metadata).getInt(Short.BYTES);
                 topics = Math.max(topics, announced <= metadata.length / Short.BYTES ? announced : 0);
@@ -137,8 +145,8 @@ final class LibraryGroups {
 
     /**
      * Counts the (task, source topic) pairs that the group would have after this heartbeat, given the topics that exist
-     * now. Describing the group visits each pair, and so does the library when it lists the partitions of the members'
-     * endpoints.
+     * now. The count measures work: each pair is visited to describe the group, and to list the partitions of the
+     * members' endpoints.
      */
     long taskInputs(StreamsGroupHeartbeatRequestData request, MetadataImage image) {
         Optional<StreamsTopology> stored =

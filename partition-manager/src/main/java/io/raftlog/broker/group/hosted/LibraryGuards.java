@@ -36,8 +36,8 @@ import org.apache.kafka.coordinator.group.streams.topics.EndpointToPartitionsMan
 import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 
 /**
- * Avoids the internal errors of the Kafka library that depend on the state of a group. {@link HeartbeatValidator} avoids
- * those that depend only on the request.
+ * Guards against requests that would cause an internal error in the Kafka library, given the current state of their
+ * group. Checks that need only the request are in {@link HeartbeatValidator}.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -83,7 +83,7 @@ final class LibraryGuards {
                 || (group instanceof ClassicGroup classic
                         && classic.hasMember(id)
                         && classic.member(id).isStaticMember())
-                // A consumer group can become a classic group again.
+                // Check consumer groups too, because a consumer group can be downgraded to a classic group.
                 || (group instanceof ConsumerGroup modern
                         && modern.hasMember(id)
                         && modern.getOrMaybeCreateMember(id, false).instanceId() != null);
@@ -123,21 +123,28 @@ final class LibraryGuards {
         }
     }
 
-    /** An upgrade to a consumer group reads each member's metadata for the protocol that the group has selected. */
+    /**
+     * Throws unless the member has usable metadata for the group's selected protocol. The Kafka library reads that
+     * metadata when it upgrades a classic group to a consumer group.
+     */
     private static void requireUpgradable(ClassicGroup group, ClassicGroupMember member) {
         if (group.protocolName().map(member.supportedProtocols()::find).isEmpty()) {
             // Clients retry after this error.
             throw new CoordinatorLoadInProgressException(
                     "the classic group is selecting its protocol; try again shortly");
         }
-        // After the upgrade, the member's assignments are encoded in the version with which this metadata begins.
+        // The metadata must begin with a valid version, because the Kafka library encodes the member's assignments in
+        // that version after the upgrade.
         byte[] metadata = member.supportedProtocols().iterator().next().metadata();
         if (metadata.length < Short.BYTES || metadata[0] < 0) {
             throw new GroupIdNotFoundException("the classic group cannot be upgraded: a subscription is malformed");
         }
     }
 
-    /** A classic group's leader may assign anything, but a consumer group needs existing partitions with one owner. */
+    /**
+     * Refuses the upgrade to a consumer group unless each assigned partition exists and has only one owner. A classic
+     * group does not guarantee this, because its leader may assign anything.
+     */
     private void requireValidAssignments(ClassicGroup group) {
         Set<PartitionId> assigned = new HashSet<>();
         for (ClassicGroupMember member : group.allMembers()) {
@@ -168,9 +175,10 @@ final class LibraryGuards {
     }
 
     /**
-     * Runs a streams heartbeat. The library throws if it lists the partitions of the members' endpoints while a topic
-     * of the topology is missing. It skips that list if the member already has the group's endpoint epoch, so this
-     * method retries the heartbeat with that epoch. The retry is safe, because the failed attempt wrote no record.
+     * Runs a streams heartbeat. If a topic of the topology is missing, the Kafka library throws while it lists the
+     * partitions of the members' endpoints. The library skips that list if the request has the group's current endpoint
+     * epoch. This method therefore retries a failed heartbeat with that epoch. The retry is safe, because the failed
+     * attempt wrote no record.
      */
     CoordinatorResult<StreamsGroupHeartbeatResult, CoordinatorRecord> streamsHeartbeat(
             AuthorizableRequestContext context, StreamsGroupHeartbeatRequestData request) {
@@ -181,12 +189,14 @@ final class LibraryGuards {
             requireEndpointFailure(first);
             int epoch =
                     groups.find(request.groupId()) instanceof StreamsGroup group ? group.endpointInformationEpoch() : 0;
-            // The heartbeat increments the epoch if it changes the tasks of a member with an endpoint.
+            // Try both values, because the heartbeat itself increments the endpoint epoch if it changes the tasks of a
+            // member with an endpoint.
             for (int expected : List.of(epoch + 1, epoch)) {
                 try {
                     var result = library.streamsGroupHeartbeat(
                             context, request.duplicate().setEndpointInformationEpoch(expected));
-                    // The member keeps its old epoch, so that it gets the list once the topics exist.
+                    // Return the member's old endpoint epoch, so that the member gets the endpoints' partitions once
+                    // the missing topics exist.
                     result.response().data().setEndpointInformationEpoch(request.endpointInformationEpoch());
                     return result;
                 } catch (RuntimeException again) {

@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
  * Finds the records of deleted topics and groups in the group log. It scans all records instead of reacting to events,
  * because a topic may be deleted while there is no coordinator, and a coordinator may fail before it has cleaned up.
  *
- * <p>An offset is deleted only if the image has the tombstone of its topic. An unknown topic is not enough, because the
- * image may be older than the commit. A tombstone stays for thousands of further deletions, each of which starts a
- * scan.
+ * <p>An offset is deleted only if the metadata image lists its topic as deleted. An unknown topic is not enough,
+ * because the image may be older than the commit. A deleted topic is not missed: it stays listed for thousands of
+ * further deletions, and each deletion starts a scan.
  *
  * <p>Confined to the coordinator's thread.
  */

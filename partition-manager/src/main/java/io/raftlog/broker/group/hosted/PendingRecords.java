@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the offsets that were committed in open transactions. The group log keeps only the latest record for each key,
- * so until its transaction ends, such a record is stored under a wrapped key (sizes in bytes):
+ * and a pending offset must not overwrite the committed one. Until its transaction ends, a pending offset is therefore
+ * stored under a wrapped key (sizes in bytes):
  *
  * <pre>
  *   type 2 | producer id 8 | producer epoch 2 | key of the record
@@ -42,7 +43,7 @@ final class PendingRecords {
     /** The pending records by producer id, then by the key of the record. */
     private final Map<Long, Map<ByteBuffer, Pending>> open = new HashMap<>();
 
-    /** For each key, the producers with a pending record of it. Saves a write from scanning all transactions. */
+    /** The producers that have a pending record, by record key, so that a write need not scan all transactions. */
     private final Map<ByteBuffer, Set<Long>> producers = new HashMap<>();
 
     private long nextOrder;
@@ -80,7 +81,7 @@ final class PendingRecords {
         return wrapped;
     }
 
-    /** Registers a wrapped record, as {@link #begin} returns it and the log stores it. */
+    /** Registers a pending record that already has its wrapped key, such as one loaded from the group log. */
     void restore(GroupRecord wrapped) {
         open.computeIfAbsent(producerId(wrapped.key()), none -> new LinkedHashMap<>())
                 .put(keyOf(wrapped.key()), new Pending(wrapped.key(), wrapped.value(), nextOrder++));
@@ -93,8 +94,8 @@ final class PendingRecords {
      * Registers a non-transactional record. It supersedes the pending records of its key.
      *
      * @return the extra records to append, so that the next coordinator also sees the pending records as superseded. If
-     *     {@code later} has a value, none are needed, because its higher offset establishes the order. If it is a
-     *     tombstone, which the log does not keep, the pending records must be deleted explicitly
+     *     {@code later} has a value, none are needed, because its higher offset establishes the order. If {@code later}
+     *     is a tombstone, the pending records must be deleted explicitly, because the log does not keep tombstones
      */
     List<GroupRecord> replace(GroupRecord later) {
         List<GroupRecord> removed = new ArrayList<>();

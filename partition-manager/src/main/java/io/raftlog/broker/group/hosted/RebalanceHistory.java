@@ -30,8 +30,8 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataValue;
 
 /**
- * Records each rebalance of a group together with the records that cause it: time, cause, member, number of partitions
- * moved.
+ * Keeps the history of each group's rebalances: time, cause, member, and number of partitions moved. A history entry is
+ * written together with the records that start the rebalance.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -60,7 +60,7 @@ final class RebalanceHistory {
         this.time = time;
     }
 
-    /** Returns the result with an added rebalance note if it starts a rebalance or sets a new target assignment. */
+    /** Adds a history entry to the result if the result starts a rebalance or sets a new target assignment. */
     <T> CoordinatorResult<T, CoordinatorRecord> note(CoordinatorResult<T, CoordinatorRecord> result, Trigger trigger) {
         // Update the index here, because the result of every request and every timer passes through this method.
         index.observe(result);

@@ -24,18 +24,23 @@ import org.apache.kafka.timeline.TimelineLong;
  * <p>Confined to the coordinator's thread.
  */
 final class RecordCosts {
-    /** A member's objects and timers, without its strings. */
+    /** The estimated heap bytes of a member's objects and timers, without its strings. */
     static final int MEMBER_BYTES = 1_024;
 
-    /** The entries of one topic name in the sets and maps of a subscription. */
+    /** The estimated heap bytes that one topic name adds to the sets and maps of a subscription. */
     static final int TOPIC_BYTES = 200;
 
     private static final int RECORD_BYTES = 200;
 
-    /** The bytes of a record are in the group log, in the library's state and in this index. */
+    /**
+     * How often a record's bytes are in memory: in the group log, in the Kafka library's state, and in raftlog's index.
+     */
     private static final int COPIES = 3;
 
-    /** Heap bytes per serialized byte for records of small numbers. Each number becomes an entry in several sets. */
+    /**
+     * The heap bytes per serialized byte of a record that consists of small numbers, such as partition indexes. The
+     * factor is large because each number becomes an entry in several sets.
+     */
     private static final int NUMBER_EXPANSION = 24;
 
     private record Pending(long producerId, ApiMessage key) {}
@@ -84,7 +89,10 @@ final class RecordCosts {
         return GroupNote.is(record) ? GroupNote.keyOf(record) : record.key();
     }
 
-    /** Most offsets cost nothing here, because {@code group.max.offsets} bounds them. */
+    /**
+     * Estimates the heap bytes of a stored record. Most offsets count as 0, because {@code group.max.offsets} already
+     * limits their number.
+     */
     private static long storedCost(CoordinatorRecord record) {
         return record.key() instanceof OffsetCommitKey
                 ? Math.max(0, cost(record) - GroupLimits.OFFSET_BYTES)

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * for Kafka clients and is several times longer than the SDK's. See {@code docs/design/groups.md}.
  *
  * <p>An SDK member's record carries a tagged field (KIP-482), so that a new coordinator can apply the shorter timeout
- * without waiting for a heartbeat. A member that died together with the previous coordinator never sends one.
+ * without waiting for a heartbeat. That heartbeat would never come if the member died together with the previous
+ * coordinator.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -26,8 +27,8 @@ final class SdkSessions {
     private final TimelineHashSet<MemberKey> members;
     private final GroupOverrides overrides;
     /**
-     * The member whose heartbeat is being handled. A new member's session timer starts before its record is replayed,
-     * so it is not in {@code members} yet.
+     * The member whose heartbeat is being handled. This field is needed because a new member's session timer starts
+     * before the member is added to {@code members}.
      */
     private @Nullable MemberKey current;
 

@@ -19,8 +19,8 @@ import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmen
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
 /**
- * Records how many partitions a topic had when a group began to read it. The group reads partitions that were added
- * later from their start.
+ * Records how many partitions a topic had when a group began to read it. If a partition is added later, the group reads
+ * it from the beginning.
  *
  * <p>Confined to the coordinator's thread.
  */

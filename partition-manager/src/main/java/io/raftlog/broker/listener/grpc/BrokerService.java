@@ -54,7 +54,10 @@ import java.util.stream.Stream;
  * <p>Thread-safe.
  */
 final class BrokerService {
-    /** How often a request may name one partition. Each entry reads the log, and a query also waits for a quorum. */
+    /**
+     * How often a request may name the same partition. Repetitions are limited because each one reads the log, and in a
+     * query also waits for a quorum.
+     */
     private static final int MAX_REPETITIONS = 8;
 
     private final Api api;
@@ -108,7 +111,8 @@ final class BrokerService {
                         service.fetch(caller, request, (ServerCallStreamObserver<FetchResponse>) out)));
         endpoints.unary(
                 BrokerGrpc.getAppendCopiesMethod(),
-                // Copies bypass the topic's limits, so they also need the ALTER permission.
+                // Appending copied batches bypasses the topic's limits, so it needs the ALTER permission as well as
+                // WRITE.
                 request -> List.of(
                         WRITE.topic(topicId(request.getPartition())), ALTER.topic(topicId(request.getPartition()))),
                 (caller, request) -> handlers.produce()

@@ -19,10 +19,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slot and the memory of one gRPC call. Each request message has a lease from its first byte until the call ends,
- * unless its handler takes the lease over. The responses share one lease while the caller does not read them.
+ * Charges one gRPC call to the node's budgets: one call slot, and leases of memory. Each request message has a lease
+ * from its first byte until the call ends, unless the handler takes the lease over. All responses that the caller has
+ * not read yet share one more lease.
  *
- * <p>Confined to the connection's event loop, except for the tracer's methods and those for handlers.
+ * <p>Confined to the connection's event loop, except for the {@link ServerStreamTracer} callbacks and the methods that
+ * request handlers call.
  */
 final class CallBudget extends ServerStreamTracer {
     /** What a call needs from its connection. */
@@ -41,15 +43,15 @@ final class CallBudget extends ServerStreamTracer {
     /** A message begins with a compression flag and a four-byte length. */
     private static final int PREFIX_BYTES = 5;
 
-    /** The heap of a small message, in addition to its bytes. */
+    /** The estimated heap overhead of a small message, in addition to its serialized bytes. */
     private static final int OVERHEAD_BYTES = 512;
 
-    /** The heap of a frame that gRPC keeps. It matters only for small frames. */
+    /** The estimated heap overhead of each HTTP/2 frame that gRPC buffers. It matters only for small frames. */
     private static final int FRAME_OVERHEAD_BYTES = 160;
 
     private static final int SMALL_FRAME_BYTES = 1 << 10;
 
-    /** gRPC merges small frames when it has this many. */
+    /** No more small frames than this are charged, because gRPC merges them once it has buffered this many. */
     private static final int MAX_SMALL_FRAMES = 1_000;
 
     /** A lease grows in steps of this size, so that most frames need no lock. */
@@ -69,20 +71,26 @@ final class CallBudget extends ServerStreamTracer {
      */
     private final AtomicInteger retained = new AtomicInteger();
 
-    /** The bytes of responses that had not been sent at the last {@link #flushed}, or that were written since. */
+    /**
+     * The response bytes that gRPC may still hold. Each response adds its size, and {@link #flushed} subtracts the
+     * bytes that were sent.
+     */
     private final AtomicLong responseBytes = new AtomicLong();
 
     /** The number of responses since the last {@link #flushed}. */
     private final AtomicLong responseCount = new AtomicLong();
 
-    /** The {@code growth} passed to the last {@link #flushed}, plus the WINDOW_UPDATE increments since then. */
+    /**
+     * How far the flow-control window would exceed its initial size if nothing had been sent since the last
+     * {@link #flushed}. The difference from the real window gives the bytes that were sent.
+     */
     private long windowGrowth;
 
     private volatile Context.@Nullable CancellableContext context;
     private @Nullable Future<?> timeout;
     private boolean hasMessage;
 
-    // The message that is being received.
+    // The state of the message that is being received.
     private @Nullable Lease receiving;
     private int prefixBytes;
     private long length;
@@ -96,7 +104,7 @@ final class CallBudget extends ServerStreamTracer {
         this.streaming = streaming;
     }
 
-    /** The call whose handler runs on this thread. */
+    /** Returns the budget of the call whose handler runs on this thread. */
     static CallBudget current() {
         return Objects.requireNonNull(CURRENT.get());
     }
@@ -106,7 +114,10 @@ final class CallBudget extends ServerStreamTracer {
         return response;
     }
 
-    /** Keeps the message that is being handled counted until {@code done} completes, even if the call ends first. */
+    /**
+     * Keeps the memory of the current request message charged until {@code done} completes, even if the call ends
+     * first.
+     */
     <T> CompletableFuture<T> retainRequestUntil(CompletableFuture<T> done) {
         Lease request = requests.poll();
         if (request != null) {
@@ -120,7 +131,10 @@ final class CallBudget extends ServerStreamTracer {
         return done;
     }
 
-    /** Adds to the lease of the message that is being parsed. Returns false if there is no room, or the call has ended. */
+    /**
+     * Charges the memory for list entries to the lease of the message that is being parsed. Returns false if there is
+     * no room, or the call has ended.
+     */
     boolean tryCountEntries(int entries) {
         long bytes = ListEntries.bytes(entries - ListEntries.FREE);
         Lease request = requests.peek();
@@ -162,7 +176,8 @@ final class CallBudget extends ServerStreamTracer {
         }
         filled += bytes;
         receiving.progress(bytes);
-        // gRPC refuses a longer message when it reads the prefix. Until then flow control limits what arrives.
+        // Charge at most the request size limit. gRPC refuses a longer message once it reads the length prefix, and
+        // until then flow control limits how much of the message arrives.
         long body = Math.min(length, GrpcListener.MAX_REQUEST_BYTES);
         long overhead = Math.max(OVERHEAD_BYTES, (long) smallFrames * FRAME_OVERHEAD_BYTES);
         if (!streaming && !hasMessage && body <= NodeBudgets.CONTROL_REQUEST_BYTES && overhead == OVERHEAD_BYTES) {
@@ -210,8 +225,9 @@ final class CallBudget extends ServerStreamTracer {
     }
 
     /**
-     * Called after a flush if flow control holds back no data of this call. A response may still be on its way to the
-     * event loop, so only the bytes that have consumed the flow-control window count as sent.
+     * Stops charging a streaming call for the responses that were sent. Called after a flush if flow control holds back
+     * none of the call's data. Only bytes that have consumed the flow-control window count as sent, because another
+     * response may still be queued for the event loop.
      *
      * @param growth the stream's flow-control window minus its initial size
      */

@@ -41,9 +41,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the node's budgets to gRPC's connections. gRPC reports a message only once the application has requested it,
- * and cannot pause a connection, so this class observes the HTTP/2 frames below gRPC. Each call has a {@link
- * CallBudget}. An eviction closes the whole connection.
+ * Applies the node's budgets to gRPC's connections. This class works on the HTTP/2 frames below gRPC, because gRPC
+ * cannot pause a connection, and reports a message only once the application has requested it. Each call has a
+ * {@link CallBudget}. If a pool evicts a call, the whole connection is closed.
  *
  * <p>Thread-safe.
  */
@@ -54,13 +54,22 @@ final class CallLimits {
      */
     private static final int SCARCE_READ_BYTES = 8 << 10;
 
-    /** A connection that starts this many calls ends its turn on the event loop, so that a flood delays others little. */
+    /**
+     * After starting this many calls, a connection yields the event loop, so that a flood of calls barely delays other
+     * connections.
+     */
     private static final int CALLS_PER_TURN = 16;
 
-    /** The size of the socket reads after a turn that reached {@link #CALLS_PER_TURN}. */
+    /**
+     * The smaller size of socket reads for a connection that started {@link #CALLS_PER_TURN} calls in its last turn on
+     * the event loop.
+     */
     private static final int FLOOD_READ_BYTES = 2 << 10;
 
-    /** Passes a call to gRPC, which asks for its tracer while it handles the call's headers. */
+    /**
+     * The budget of the call whose headers gRPC is handling on this thread. gRPC asks for the call's tracer at that
+     * point, and gets this budget.
+     */
     private static final ThreadLocal<@Nullable CallBudget> STARTING = new ThreadLocal<>();
 
     private final NodeBudgets budgets;
@@ -97,11 +106,17 @@ final class CallLimits {
         private final Slot slot;
         private final Map<Integer, CallBudget> calls = new HashMap<>();
 
-        /** The lease for outbound frames that do not fit into the socket buffer, such as the acks of a ping flood. */
+        /**
+         * The lease for outbound frames that do not fit into the socket buffer, such as the replies to a flood of
+         * HTTP/2 PING frames.
+         */
         private final Lease backlog;
 
         private @Nullable Http2Connection http2;
-        /** Whether the socket is not read, because a message waits for memory. The pools read this on any thread. */
+        /**
+         * Whether reading from the socket is paused, because a message waits for memory. The memory pools access this
+         * field from any thread.
+         */
         private volatile boolean paused;
 
         private long writtenSinceFlush;
@@ -136,7 +151,8 @@ final class CallLimits {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object bytes) {
-            // gRPC adds its HTTP/2 handler only after protocol negotiation, so each read looks for it until it exists.
+            // gRPC adds its HTTP/2 handler only after protocol negotiation, so look for that handler on each read until
+            // it is found.
             Http2ConnectionHandler grpc = http2 == null ? context.pipeline().get(Http2ConnectionHandler.class) : null;
             if (grpc != null) {
                 http2 = grpc.connection();
@@ -188,9 +204,9 @@ final class CallLimits {
         }
 
         /**
-         * Whether the connection is paused while batches that wait for a quorum hold much of the memory. Such a pause
-         * ends by itself, so the connection's calls do not count as stalled. Any other pause may be a deadlock between
-         * paused connections, which only an eviction resolves.
+         * Whether the connection is paused because much of the request memory is held by batches that wait for a
+         * quorum. Such a pause ends by itself, so the connection's calls do not count as stalled. Any other pause may
+         * be a deadlock between paused connections, which only an eviction resolves.
          */
         private boolean isPausedByQuorum() {
             return paused && budgets.requests().isBackedUp();
@@ -199,7 +215,8 @@ final class CallLimits {
         @Override
         public void reserve(Lease lease, long received, long total) {
             if (paused) {
-                // These bytes came with the read that paused the connection.
+                // These bytes were already read from the socket when the connection was paused, so charge them without
+                // waiting.
                 lease.resize(Math.max(lease.bytes(), received));
             } else if (!lease.reserve(received, total, () -> channel.eventLoop().execute(this::resume))) {
                 paused = true;
@@ -217,7 +234,10 @@ final class CallLimits {
             slot.markActive(true);
         }
 
-        /** Netty's HTTP/2 handler requests another read after each one, even if auto-read is off. */
+        /**
+         * Ignores read requests while the connection is paused. Netty's HTTP/2 handler keeps requesting reads even if
+         * auto-read is off.
+         */
         @Override
         public void read(ChannelHandlerContext context) {
             if (!paused) {
@@ -231,7 +251,10 @@ final class CallLimits {
             context.write(message, promise);
         }
 
-        /** Counts only what remains after the flush, so a caller that reads promptly takes no lease. */
+        /**
+         * Flushes, and then charges only the response bytes that are still unsent. A caller that reads promptly
+         * therefore uses none of the response budget.
+         */
         @Override
         public void flush(ChannelHandlerContext context) {
             context.flush();

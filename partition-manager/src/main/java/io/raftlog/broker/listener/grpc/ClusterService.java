@@ -34,7 +34,7 @@ final class ClusterService {
                 (caller, request) ->
                         CompletableFuture.completedFuture(handlers.nodeStatus().handle()),
                 (request, error) -> {
-                    // The response has no field for an error.
+                    // Fail with a gRPC status, because this response has no error field.
                     throw Status.FAILED_PRECONDITION
                             .withDescription(error.getMessage())
                             .asRuntimeException();

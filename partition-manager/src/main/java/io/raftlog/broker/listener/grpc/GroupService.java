@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 /** Binds the {@code Groups} service to its handler, and declares the permissions of each method. */
 final class GroupService {
     /**
-     * The number of queries for the lag of a single group that run concurrently. Each waits a second or more for a
-     * partition without a leader, and {@code raftlog group lag} sends one for every group at once.
+     * How many lag queries, each for one group, may run concurrently. One at a time would be too slow: {@code raftlog
+     * group lag} sends a query for every group, and a query waits a second or more if a partition has no leader.
      */
     private static final int LAG_QUEUES = 32;
 

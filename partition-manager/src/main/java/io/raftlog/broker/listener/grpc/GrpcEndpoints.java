@@ -109,8 +109,9 @@ final class GrpcEndpoints {
     }
 
     /**
-     * Returns the executor of a call. Produce streams and fetches use all threads. Other calls of one address run one
-     * at a time, because a small request can have a large response, and a flood of those would fill the threads' queue.
+     * Returns the executor of a call. Produce streams and fetches use all threads. All other calls run one at a time
+     * per client address. A small request can be expensive to answer, so a flood of such requests would otherwise fill
+     * the thread pool's queue.
      */
     Executor executorOf(ServerCall<?, ?> call) {
         return DATA_METHODS.contains(call.getMethodDescriptor().getFullMethodName())
@@ -161,9 +162,9 @@ final class GrpcEndpoints {
     }
 
     /**
-     * Binds a bulk method whose calls run one at a time in each of several queues.
+     * Binds an expensive unary method whose calls are spread over several queues. Each queue runs one call at a time.
      *
-     * @param queue the number of a request's queue
+     * @param queue selects the queue for a request, by number
      */
     <Q, R extends Message> void bulk(
             MethodDescriptor<Q, R> method,
@@ -180,8 +181,8 @@ final class GrpcEndpoints {
     }
 
     /**
-     * Binds a long poll. Its request is not retained: the call may be evicted, which releases the request's lease, so
-     * the handler must keep little in memory.
+     * Binds a long poll. The handler must keep little in memory: a waiting call may be evicted, and its request then no
+     * longer counts against the memory budget.
      */
     <Q, R extends Message> void longPoll(
             MethodDescriptor<Q, R> method,
@@ -267,7 +268,10 @@ final class GrpcEndpoints {
         return response;
     }
 
-    /** The serialized size. Protobuf's count overflows at 2 GiB; the sum of the nested messages is then used. */
+    /**
+     * The serialized size. Protobuf's own size is an int and overflows at 2 GiB, so the summed size of the nested
+     * messages is used if it is larger.
+     */
     private static long size(Message message) {
         long nested = 0;
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
@@ -341,7 +345,7 @@ final class GrpcEndpoints {
         });
     }
 
-    /** The label of the first error in a response or in one of its entries. */
+    /** The metrics label of the first error in a response or in one of its entries. */
     private static String label(Message response) {
         int id = firstError(response);
         return id == 0 ? Api.OK : ErrorCode.ofId(id).map(ErrorCode::label).orElse("unknown");

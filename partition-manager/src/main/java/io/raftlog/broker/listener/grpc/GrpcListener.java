@@ -107,7 +107,8 @@ public final class GrpcListener implements AutoCloseable {
 
     private static NettyServerBuilder builder(NodeAddress listen, Executor executor, EventLoopGroup network) {
         return NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
-                // Records are compressed already, and a compressed request could expand a thousandfold.
+                // Refuse gRPC compression: records are compressed already, and a compressed request could expand a
+                // thousandfold.
                 .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false))
                 .bossEventLoopGroup(network)
                 .workerEventLoopGroup(network)

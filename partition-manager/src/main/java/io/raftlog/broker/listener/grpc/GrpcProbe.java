@@ -17,7 +17,8 @@ public final class GrpcProbe {
     private GrpcProbe() {}
 
     /**
-     * Describes the server at the address; empty if it is the expected node. Blocks up to the timeout.
+     * Checks that the expected node serves the address. Returns empty if it does, and otherwise a description of the
+     * server that responded. Blocks up to the timeout.
      *
      * @throws IOException if there is no valid response
      */

@@ -100,7 +100,8 @@ final class MessageGuard {
                         + entries + " entries now; the limit is max.in.flight.bytes"));
             }
             CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
-            // Batches are not copied. Other fields are, because long-lived state would retain the whole array.
+            // Requests with record batches are parsed without copying. The fields of other requests are copied, because
+            // a field kept in long-lived state would otherwise retain the request's whole array.
             in.enableAliasing(WITH_RECORDS.contains(method.getFullMethodName()));
             // Unknown fields are dropped, because a long poll holds its request even after its call has ended.
             return DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(in);

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
  * One producer's stream. It requests the next message only while in-flight bytes, in-flight batches and unread
  * responses are below their limits (back-pressure).
  *
- * <p>gRPC calls it from one thread at a time. Responses come from any thread and are written under the lock.
+ * <p>gRPC calls this class from one thread at a time. Responses come from any thread and are written under the lock.
  */
 final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     private static final int MAX_IN_FLIGHT = 4096;

@@ -71,7 +71,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 .addLast(new Decoder(), new HttpResponseEncoder(), new HttpConnection(slot, responses, pages));
     }
 
-    /** Netty limits the size of the headers to 8 KiB, but not their number, and each takes a hundred bytes of heap. */
+    /**
+     * Limits the number of headers, because each takes a hundred bytes of heap. Netty limits only their total size, to
+     * 8 KiB.
+     */
     private static final class Decoder extends HttpRequestDecoder {
         Decoder() {
             super(new HttpDecoderConfig());
@@ -152,8 +155,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
         var written = context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
         if (!written.isDone()) {
-            // An eviction must close the connection synchronously. All callers of a page get their copy in one task of
-            // the event loop, so a deferred close would free memory only after all copies exist.
+            // An eviction must close the connection synchronously. One event loop task creates the responses for all
+            // callers of a page, so a deferred close would free no memory until all those responses exist.
             Lease unread = responses.lease(slot.address(), context::close);
             unread.resize(body.length);
             written.addListener(done -> unread.release());

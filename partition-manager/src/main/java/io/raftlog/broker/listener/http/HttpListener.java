@@ -56,7 +56,10 @@ public final class HttpListener implements AutoCloseable {
             this.source = source;
         }
 
-        /** Starts rendering, or joins the rendering in progress. A cancelled future is dropped at once. */
+        /**
+         * Starts rendering, or joins the rendering in progress. If the caller cancels the returned future, the page
+         * forgets that caller at once.
+         */
         CompletableFuture<HttpPage> render() {
             var caller = new CompletableFuture<HttpPage>();
             var key = new Object();

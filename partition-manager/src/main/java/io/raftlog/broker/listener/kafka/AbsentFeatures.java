@@ -62,7 +62,8 @@ final class AbsentFeatures {
                         .setExpiryTimestampMs(-1)));
         apis.refuse(Errors.UNSUPPORTED_SASL_MECHANISM, NO_USERS, ApiKeys.ALTER_USER_SCRAM_CREDENTIALS);
         apis.refuse(Errors.INVALID_REQUEST, "this version of raftlog has no quotas", ApiKeys.ALTER_CLIENT_QUOTAS);
-        // Tools guess a cluster's version from its API keys, and Kafka lists these even with share.version=0.
+        // Advertise the share group APIs, although they always fail, because tools guess a cluster's version from its
+        // API keys. Kafka also advertises them when share groups are disabled.
         apis.refuse(
                 Errors.UNSUPPORTED_VERSION,
                 "this version of raftlog has no share groups",

@@ -10,9 +10,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.RequestContext;
 
 /**
- * A request that is not parsed on a network thread, because it has long lists, its response grows with the node's
- * state, or there is no memory for its entries yet. The request waits until that memory is reserved, and is then parsed
- * and started on a bulk thread.
+ * A request that is parsed and started on a bulk thread instead of a network thread. It first waits until memory for
+ * its list entries is reserved. A request takes this path if it has long lists, if its response grows with the node's
+ * state, or if that memory is not yet available.
  *
  * <p>Thread-safe.
  */
@@ -22,10 +22,13 @@ final class BulkRequest {
     /** Administrative requests have a lower limit, because each entry needs a Raft proposal or a description. */
     private static final int INLINE_ADMIN_ENTRIES = 64;
 
-    /** The memory limit of a request and its entries together. It equals the default limit on a request's size. */
+    /**
+     * The memory limit for a request's bytes and its parsed list entries together. It equals the default limit on a
+     * request's size.
+     */
     private static final long MAX_BYTES = 32 << 20;
 
-    /** An entry that is answered with all settings of a topic or group counts as this many. */
+    /** A request entry is charged as this many entries if its response lists all settings of a topic or group. */
     private static final int SETTINGS_WEIGHT = 16;
 
     private final RequestContext context;
@@ -40,7 +43,10 @@ final class BulkRequest {
         this.entriesEstimate = entriesEstimate;
     }
 
-    /** The number of entries up to which a network thread handles a request; negative if it never does. */
+    /**
+     * The most list entries that a request may have to be handled on a network thread; negative if requests with this
+     * key always go to a bulk thread.
+     */
     static int inlineEntries(ApiKeys key) {
         return switch (key) {
             case LIST_TRANSACTIONS, DESCRIBE_PRODUCERS, DESCRIBE_LOG_DIRS, LIST_PARTITION_REASSIGNMENTS -> -1;
@@ -110,7 +116,10 @@ final class BulkRequest {
         return reply.exceptionally(request::failed);
     }
 
-    /** Skips the request if it has not started, and cancels it if it {@link KafkaRequest#endsWithConnection}. */
+    /**
+     * Skips the request if it has not started. A started request is cancelled if
+     * {@link KafkaRequest#endsWithConnection} is true.
+     */
     void onDisconnect() {
         disconnected.complete(null);
     }

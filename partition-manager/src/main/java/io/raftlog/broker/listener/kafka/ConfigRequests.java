@@ -115,7 +115,7 @@ final class ConfigRequests {
         if (request.resources().stream()
                 .anyMatch(resource ->
                         ConfigResource.Type.forId(resource.resourceType()) == ConfigResource.Type.UNKNOWN)) {
-            // Kafka refuses the whole request.
+            // As in Kafka, one unknown resource type fails the whole request.
             return refuseAll(request, Errors.INVALID_REQUEST, "the request has an unknown resource type");
         }
         List<DescribeConfigsResource> resources = Duplicates.limit(

@@ -15,7 +15,10 @@ import java.util.function.Predicate;
 final class Duplicates {
     static final int MAX_REPETITIONS = 3;
 
-    /** The limit on repeated partitions. Their entries are small, but each repetition starts its own work. */
+    /**
+     * The limit on duplicate partition entries in a request. An entry is small, but each duplicate is processed
+     * separately.
+     */
     static final int MAX_REPEATED_PARTITIONS = 32;
 
     private Duplicates() {}
@@ -32,9 +35,9 @@ final class Duplicates {
     }
 
     /**
-     * Returns the entries of a query with at most {@link #MAX_REPETITIONS} repetitions. Kafka answers every repetition,
-     * which lets a small request cause a response of any size. The first few repetitions are kept, so that ordinary
-     * requests get the same response as from Kafka.
+     * Returns a query's entries, dropping all duplicates after the first {@link #MAX_REPETITIONS}. Kafka answers every
+     * repetition, which lets a small request cause a response of any size. The first few repetitions are kept, so that
+     * ordinary requests get the same response as from Kafka.
      */
     static <T> List<T> limit(List<T> entries, Function<T, String> key) {
         Predicate<String> isKept = limiter(MAX_REPETITIONS);
@@ -45,7 +48,10 @@ final class Duplicates {
         return limit(names, name -> name);
     }
 
-    /** Creates a stateful filter that accepts each new key, and this many repetitions of all keys together. */
+    /**
+     * Creates a stateful filter that accepts the first occurrence of each key, and at most {@code maxRepetitions}
+     * duplicates in total.
+     */
     static <K extends Comparable<K>> Predicate<K> limiter(int maxRepetitions) {
         Set<K> seen = new HashSet<>();
         AtomicInteger repetitions = new AtomicInteger();

@@ -30,7 +30,7 @@ import org.apache.kafka.common.requests.ElectLeadersRequest;
  */
 final class ElectionRequests {
 
-    /** The longest wait for a transfer. The wait also ends when its connection closes. */
+    /** The longest wait for a leadership transfer. The wait also ends when the client disconnects. */
     private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
     private final KafkaBackend backend;

@@ -44,7 +44,10 @@ final class FetchRequests extends KafkaEndpoint {
     /** From this version on, an error includes the current leader and its address (KIP-951). */
     private static final short HAS_CURRENT_LEADER = 16;
 
-    /** The heap of a partition in a session, and in two incremental fetches in flight. */
+    /**
+     * The estimated heap bytes per partition of a fetch session, including its share of two incremental fetches in
+     * flight.
+     */
     private static final long SESSION_PARTITION_BYTES = 512;
 
     /** A partition of a request, and its part of the response. */
@@ -63,8 +66,8 @@ final class FetchRequests extends KafkaEndpoint {
     private final FetchSessions sessions;
 
     /**
-     * The partitions of all incremental fetches in flight. The cache does not bound them, because many connections can
-     * use one session at once.
+     * The total number of session partitions that incremental fetches in flight are reading. The size of the session
+     * cache does not limit this number, because many connections can use one session at once.
      */
     private final AtomicInteger impliedPartitions = new AtomicInteger();
 
@@ -91,7 +94,7 @@ final class FetchRequests extends KafkaEndpoint {
 
     /**
      * Returns the error per partition instead of at the top level, because only a partition error makes clients refresh
-     * their metadata, and it can name the new leader.
+     * their metadata. A partition error can also name the new leader.
      */
     @Override
     CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
@@ -110,7 +113,8 @@ final class FetchRequests extends KafkaEndpoint {
         FetchSession session = (FetchSession) lookup;
         int implied = request.sessionEpoch() > 0 ? session.size() : 0;
         if (impliedPartitions.get() + implied > 2L * maxSessionPartitions && implied > 0) {
-            // The client sends a full request next, whose entries count towards the request memory.
+            // Too many partitions are in flight. This error makes the client send a full request, whose partitions are
+            // charged to the request memory budget.
             return CompletableFuture.completedFuture(
                     Reply.of(new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
         }
@@ -271,8 +275,8 @@ final class FetchRequests extends KafkaEndpoint {
                             isolation == Isolation.READ_UNCOMMITTED
                                     ? null
                                     : fetched.aborted().stream()
-                                            // A transaction with only a marker in this partition has no records to
-                                            // skip.
+                                            // Omit a transaction that has only its abort marker here, because the
+                                            // client has nothing to skip.
                                             .filter(aborted -> aborted.firstOffset() < aborted.lastOffset())
                                             .map(aborted -> new AbortedTransaction()
                                                     .setProducerId(aborted.producerId())

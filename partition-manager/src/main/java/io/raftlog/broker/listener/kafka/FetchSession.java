@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class FetchSession implements FetchSessions.Lookup {
     /**
      * Identifies a partition as the client does: by topic id or, in older versions, by topic name. Keys are comparable,
-     * because hash collisions would otherwise take quadratic time under the lock that all fetches need.
+     * so that the hash table stays fast if many keys have the same hash code. A slow table would block all fetches,
+     * because they share a lock.
      */
     private record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
         private static final Comparator<Key> ORDER =
@@ -111,7 +112,10 @@ final class FetchSession implements FetchSessions.Lookup {
         }
     }
 
-    /** A topic name above the length limit adds weight: it can take as much memory as a hundred partitions. */
+    /**
+     * A partition's memory, in units of ordinary partitions. An overlong topic name adds to it, because such a name can
+     * take as much memory as a hundred partitions.
+     */
     private static int weight(Key key) {
         return 1 + key.topic().length() / (Names.MAX_LENGTH + 1);
     }
@@ -141,7 +145,10 @@ final class FetchSession implements FetchSessions.Lookup {
         return topics;
     }
 
-    /** Removes the partitions that have not changed since the last response, and remembers the state of the others. */
+    /**
+     * Removes from the response the partitions that have not changed since the last response. Remembers what is sent
+     * for the remaining partitions.
+     */
     synchronized void removeUnchanged(List<FetchableTopicResponse> response) {
         response.removeIf(topic -> {
             topic.partitions()

@@ -19,7 +19,10 @@ final class FetchSessions {
     /** Kafka's {@code min.incremental.fetch.session.eviction.ms}. */
     static final Duration EVICTION_TIME = Duration.ofMinutes(2);
 
-    /** A heavier session is not cached: even a small incremental fetch on it would occupy a network thread for long. */
+    /**
+     * A session with more weight (roughly, more partitions) than this is not cached. Even a small incremental fetch on
+     * such a session would occupy a network thread for too long.
+     */
     static final int MAX_WEIGHT = 8_192;
 
     /** The result of a session lookup: a session, or an error that makes the client create a new session. */
@@ -49,7 +52,7 @@ final class FetchSessions {
 
     /**
      * Finds or creates the session of a request, and applies the request's changes. A sessionless request gets a
-     * temporary one.
+     * temporary session.
      *
      * @param byTopicId whether the request names topics by id
      */
@@ -73,7 +76,8 @@ final class FetchSessions {
         }
         session.update(request);
         if (!metadata.isFull() && session.size() == 0) {
-            // An empty session is closed, and the request is served without one.
+            // The request has removed the session's last partition. Close the session, and serve the request with a
+            // temporary one that is not cached.
             session = new FetchSession(newId(), byTopicId);
             session.update(request);
         } else if (metadata.epoch() != FetchMetadata.FINAL_EPOCH
@@ -91,7 +95,7 @@ final class FetchSessions {
         return known != null && known.session() == session ? session.id() : FetchMetadata.INVALID_SESSION_ID;
     }
 
-    /** The weight of all sessions. */
+    /** The total memory of all cached sessions, in units of partitions. */
     synchronized int partitions() {
         return partitions;
     }

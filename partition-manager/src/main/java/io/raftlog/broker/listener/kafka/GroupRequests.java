@@ -167,8 +167,8 @@ final class GroupRequests {
     }
 
     /**
-     * Creates the missing internal topics of a streams group. The coordinator reports them on each heartbeat until they
-     * exist, so a failed creation is retried. The reason for a failure is added to the status that the member logs.
+     * Creates the missing internal topics of a streams group. The coordinator reports the missing topics on each
+     * heartbeat, so a failed creation is retried. The reason for a failure is added to the status that the member logs.
      */
     private CompletableFuture<StreamsGroupHeartbeatResponseData> createInternalTopics(
             Caller caller, Collection<CreatableTopic> missing, StreamsGroupHeartbeatResponseData response) {
@@ -233,12 +233,16 @@ final class GroupRequests {
                         .data());
     }
 
-    /** An offset may have 4 KiB of metadata, which is a thousand times the size of its entry in the request. */
+    /**
+     * Limits duplicate partitions, so that a small request cannot cause a huge response. A partition takes 4 bytes in
+     * the request, but its offset may have 4 KiB of metadata.
+     */
     private static void limitRepetitions(OffsetFetchRequestGroup group) {
         Predicate<String> isKept = Duplicates.limiter(Duplicates.MAX_REPEATED_PARTITIONS);
         for (OffsetFetchRequestTopics topic :
                 Objects.requireNonNullElse(group.topics(), List.<OffsetFetchRequestTopics>of())) {
-            // An invalid name has no offsets, and may be too long to copy for each partition.
+            // Leave an overlong topic name out of the key, because it would be copied for each partition. Such a topic
+            // has no offsets anyway.
             String name = topic.topicId() + (topic.name().length() <= Names.MAX_LENGTH ? topic.name() : "");
             topic.setPartitionIndexes(topic.partitionIndexes().stream()
                     .filter(partition -> isKept.test(partition + "/" + name))

@@ -26,8 +26,8 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 
 /**
- * Maps API keys to endpoints, and passes every request through the {@link Api}. All versions that Kafka 4.3 serves are
- * served.
+ * Maps API keys to endpoints, and passes every request through the {@link Api}. The supported request versions are
+ * those of Kafka 4.3.
  *
  * <p>Endpoints are registered before the first request; the object is thread-safe from then on.
  */
@@ -70,7 +70,8 @@ final class KafkaApis {
     }
 
     /**
-     * @param endpoint supplies the endpoint; called once for each group of requests that a connection starts together
+     * @param endpoint supplies the endpoint; called once each time a connection starts one request or several pipelined
+     *     requests
      */
     void register(ApiKeys key, Supplier<KafkaEndpoint> endpoint) {
         endpoints.put(key, endpoint);
@@ -100,7 +101,7 @@ final class KafkaApis {
      * Starts requests of one connection in their order.
      *
      * @param requests at least one, all with the same key
-     * @return a reply for each; cancelling it cancels a long poll
+     * @return a reply for each request; cancelling the reply of a long poll ends the poll
      */
     List<CompletableFuture<Reply>> handle(List<KafkaRequest> requests) {
         try {

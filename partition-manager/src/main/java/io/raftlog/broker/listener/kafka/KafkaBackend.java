@@ -23,7 +23,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves topics, partitions and brokers for one Kafka listener, and holds the handlers behind it.
+ * Resolves topics, partitions and brokers for one Kafka listener, and holds the request handlers that the listener
+ * calls.
  *
  * <p>Thread-safe.
  *
@@ -129,14 +130,14 @@ public record KafkaBackend(
                 leaders.find(topic.partitionId(partition)));
     }
 
-    /** The nodes that have this listener and are not suspected, ordered by id. */
+    /** The nodes that have this listener and are not suspected to be dead, ordered by id. */
     List<Broker> brokers() {
         return metadata().image().nodes().keySet().stream()
                 .flatMap(node -> broker(node).stream())
                 .toList();
     }
 
-    /** Returns the broker for a node; empty if the node is suspected or lacks this listener. */
+    /** Returns the broker for a node; empty if the node is suspected to be dead or lacks this listener. */
     Optional<Broker> broker(int node) {
         return (node == nodeId() ? Optional.of(address.get()) : leaders.kafkaAddress(node, listener))
                 .map(at -> new Broker(node, at));

@@ -50,7 +50,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** The time limit for receiving one request. Without it, an incomplete request would hold its memory forever. */
     private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
 
-    /** The heap of a buffer or a file region that waits for the socket, in addition to its bytes. */
+    /** The estimated heap overhead of each buffer or file region that is queued for writing to the socket. */
     private static final int PART_OVERHEAD_BYTES = 256;
 
     /**
@@ -59,10 +59,16 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
      */
     private static final int MAX_ROUNDS = 16;
 
-    /** A small request can have a large response, so this much of a response counts as one more round. */
+    /**
+     * Each time this many response bytes are written, one more round counts towards {@link #MAX_ROUNDS}. Counting only
+     * requests is not enough, because a small request can have a large response.
+     */
     private static final int ROUND_BYTES = 1 << 10;
 
-    /** The entries of a pipelined request that need no memory of their own: a batch for one partition. */
+    /**
+     * This many list entries of a pipelined request are not charged to the memory budget. That covers a produce request
+     * for one partition.
+     */
     private static final int FREE_PIPELINED_ENTRIES = 4;
 
     /** Exactly one of {@code request} and {@code bulk} is present. */
@@ -98,10 +104,13 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     private final AppendOrder order = new AppendOrder();
     private boolean tickScheduled;
-    /** The rounds since the queue was last empty, or the connection last yielded. */
+    /**
+     * The count towards {@link #MAX_ROUNDS}. It restarts when the queue is empty or the connection yields its event
+     * loop.
+     */
     private int rounds;
 
-    /** Resumes the connection; null unless it has yielded. */
+    /** The task that resumes the connection after it has yielded its event loop; null at other times. */
     private @Nullable Runnable nextTurn;
 
     /** Whether the client has ever sent a request before it had the response to the previous one. */
@@ -215,8 +224,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** Parses a request and counts its entries, or defers both to a {@link BulkRequest}. */
     private Received parseBody(RequestContext context, Frame frame) {
         int maxInline = BulkRequest.inlineEntries(context.header.apiKey());
-        // The request's size is an upper bound for its entries: each entry and each list length takes at least one
-        // byte.
+        // The request's size in bytes is an upper bound for the number of its list entries: each entry and each list
+        // length takes at least one byte.
         int entries = frame.bytes().remaining();
         try {
             RequestParser.Parsed parsed = RequestParser.parse(context, frame.bytes(), maxInline);
@@ -225,12 +234,12 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                 return new Received(context, new KafkaRequest(context, parsed.body(), order), null, frame);
             }
         } catch (RequestParser.TooManyEntriesException e) {
-            // The bulk thread applies the final limit.
+            // The request is too large for a network thread. A bulk thread parses it again, with a higher limit.
         }
         return new Received(context, null, new BulkRequest(context, frame, entries), frame);
     }
 
-    /** Adds entries to a request's memory. Returns false if there is no room. */
+    /** Charges the memory for a request's list entries to the request's lease. Returns false if there is no room. */
     private boolean tryCount(Frame frame, int entries) {
         boolean first = pendingBytes == 0;
         long bytes = ListEntries.bytes(entries - (first ? ListEntries.FREE : FREE_PIPELINED_ENTRIES));
@@ -307,7 +316,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     private void tick(ChannelHandlerContext context) {
         tickScheduled = false;
-        // A queued request may hold a later batch, which the fence must still refuse.
+        // The client does not count as idle while a request is queued. That request may hold a batch that must not
+        // overtake a failed one, so AppendOrder must keep its fences.
         order.tick(context.channel().config().isAutoRead() && !frames.isWithinRequest() && queued.isEmpty());
         expireFences(context);
     }
@@ -398,7 +408,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         return sent;
     }
 
-    /** The reply, or an error response if the handler has failed. Releases the request's memory on completion. */
+    /**
+     * Returns the handler's reply, or an error response if the handler has failed. Releases the request's memory on
+     * completion.
+     */
     private static CompletableFuture<Reply> finish(InFlight entry) {
         return entry.reply().handle((reply, failure) -> {
             entry.received().frame().memory().release();
@@ -444,7 +457,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         long responseBytes = bytes;
         unflushedBytes += responseBytes;
         unflushedResponses++;
-        // Produce and Fetch responses add no rounds, because they grow only with the partitions that the client named.
+        // A large response makes the connection yield its event loop sooner. Produce and Fetch are exempt, because
+        // their responses grow only with the partitions that the client named.
         if (requestContext.header.apiKey() != ApiKeys.PRODUCE && requestContext.header.apiKey() != ApiKeys.FETCH) {
             rounds += (int) (responseBytes / ROUND_BYTES);
             yieldIfDue(context);
@@ -518,7 +532,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         while (!inFlight.isEmpty()) {
             InFlight next = inFlight.remove();
             Received received = next.received();
-            // Closing the connection again would not free the memory.
+            // Exempt the memory from eviction. An eviction only closes the connection, which is already closed.
             received.frame().memory().pin();
             if (received.bulk() != null) {
                 received.bulk().onDisconnect();

@@ -12,8 +12,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Handles the requests of one API key that a connection starts together. Its permissions come from
- * {@link KafkaPermissions}.
+ * Handles the requests of one API key. A connection passes it one request, or several pipelined requests together. The
+ * required permissions come from {@link KafkaPermissions}.
  *
  * <p>An instance that keeps state is confined to the connection's event loop.
  */
@@ -48,7 +48,7 @@ abstract class KafkaEndpoint implements Endpoint<KafkaRequest, Reply> {
                 : errorReply(request, KafkaErrors.of(refusal.code()), refusal);
     }
 
-    /** Responds while the node starts or stops. */
+    /** Responds to a request that arrives while the node is starting or stopping. */
     CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
         return errorReply(request, rule.notReady(), refusal);
     }

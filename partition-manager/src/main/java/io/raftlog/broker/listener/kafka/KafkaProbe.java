@@ -29,7 +29,8 @@ public final class KafkaProbe {
     private KafkaProbe() {}
 
     /**
-     * Describes the server at the other end of the connection; empty if it is the expected node. Blocks.
+     * Checks that the socket is connected to the expected node. Returns empty if it is, and otherwise a description of
+     * the server that responded. Blocks.
      *
      * @param timeout the timeout of each read
      * @throws IOException if there is no valid response
@@ -44,7 +45,8 @@ public final class KafkaProbe {
             if (!cluster.data().clusterId().equals(clusterId)) {
                 return Optional.of("a broker of " + cluster.data().clusterId() + " responds there");
             }
-            // No response names its sender, but a broker describes only its own configs.
+            // No Kafka response names its sender. Ask for the expected node's configs instead, because every other
+            // broker refuses that request.
             var broker = new DescribeConfigsResource()
                     .setResourceType(ConfigResource.Type.BROKER.id())
                     .setResourceName(String.valueOf(nodeId))

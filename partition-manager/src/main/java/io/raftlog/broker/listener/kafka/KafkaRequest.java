@@ -30,9 +30,9 @@ record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder or
     }
 
     /**
-     * Returns whether this request may start while an earlier request of its connection is in flight. This is allowed
-     * only for produce requests with the same transactional id: a transactional batch may wait for its transaction, and
-     * batches of other producers would overtake it.
+     * Returns whether this request may start while an earlier request of its connection is in flight. Only produce
+     * requests may overlap, and only if they have the same transactional id. A transactional batch may have to wait for
+     * its transaction, and a batch with another id could then overtake it.
      */
     boolean mayOverlap(KafkaRequest earlier) {
         return body instanceof ProduceRequest next
@@ -41,9 +41,9 @@ record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder or
     }
 
     /**
-     * Whether a disconnect cancels the request and frees its memory. Other requests cannot be cancelled, so releasing
-     * their memory early would let reconnecting clients fill the heap. JoinGroup and SyncGroup can be released, because
-     * the coordinator accounts for the memory of a waiting member.
+     * Whether a disconnect cancels the request and frees its memory. A request that keeps running must stay charged, or
+     * reconnecting clients could fill the heap. JoinGroup and SyncGroup are exceptions, because the coordinator itself
+     * accounts for the memory of a waiting member.
      */
     boolean endsWithConnection() {
         return switch (key()) {

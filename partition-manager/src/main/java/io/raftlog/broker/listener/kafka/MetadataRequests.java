@@ -81,7 +81,7 @@ final class MetadataRequests {
             return CompletableFuture.completedFuture((MetadataResponseData)
                     request.getErrorResponse(Errors.INVALID_REQUEST.exception()).data());
         }
-        // Kafka ignores the names in a request that has ids.
+        // As in Kafka, topic names are ignored if the request has topic ids.
         return ids.isEmpty() ? byName(caller, request, names) : byId(request, ids);
     }
 

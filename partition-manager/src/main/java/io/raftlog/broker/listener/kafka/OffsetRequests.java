@@ -141,7 +141,7 @@ final class OffsetRequests {
 
     private ListOffsetsPartitionResponse fill(
             ListOffsetsPartitionResponse response, TimedOffset found, PartitionId id, long timestamp, short version) {
-        // As in Kafka without tiered storage, these offsets do not exist.
+        // There is no tiered storage, so queries for tiered offsets find nothing, as on a Kafka broker without it.
         boolean remote = timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP
                 || timestamp == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP;
         if (found.offset() < 0 || remote) {

@@ -71,7 +71,10 @@ final class ProduceRequests {
         apis.register(ApiKeys.PRODUCE, Round::new);
     }
 
-    /** The requests that a connection starts together. They all have the same transactional id. */
+    /**
+     * Handles the pipelined produce requests that a connection starts together. They all have the same transactional
+     * id.
+     */
     private final class Round extends KafkaEndpoint {
         private @Nullable ProduceRound round;
 
@@ -86,8 +89,8 @@ final class ProduceRequests {
         }
 
         /**
-         * Refuses the batches through a {@link ProduceRound}, which fences their partitions. Later batches then cannot
-         * overtake them if the node becomes ready.
+         * Refuses the batches through a {@link ProduceRound}, which fences their partitions for this connection. If the
+         * node becomes ready meanwhile, later batches then cannot overtake the refused ones.
          */
         @Override
         CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
@@ -128,7 +131,8 @@ final class ProduceRequests {
         Map<Comparable<?>, TopicProduceResponse> byTopic = new LinkedHashMap<>();
         Predicate<PartitionId> isKept = Duplicates.limiter(Duplicates.MAX_REPEATED_PARTITIONS);
         List<CompletableFuture<?>> results = new ArrayList<>();
-        // The handler would refuse only the transactional batches. Kafka refuses the whole request.
+        // As in Kafka, refuse the whole request if it has transactional batches but no transactional id. The produce
+        // handler would refuse only those batches.
         boolean lacksTransactionalId = request.transactionalId() == null
                 && request.data().topicData().stream()
                         .flatMap(topic -> topic.partitionData().stream())
@@ -237,8 +241,8 @@ final class ProduceRequests {
     }
 
     /**
-     * Checks that the records are allowed in this request version. No client retries these errors, so they need no
-     * fence.
+     * Checks that the records are allowed in this request version. No client retries after these errors, so later
+     * batches need not be fenced to preserve the order.
      */
     private static Optional<ApiException> malformed(PartitionProduceData partition, short version) {
         try {
@@ -255,7 +259,8 @@ final class ProduceRequests {
         if (code == ErrorCode.INVALID_TRANSACTION_STATE && version >= HAS_ABORTABLE && isTransactional(batch)) {
             return Errors.TRANSACTION_ABORTABLE;
         }
-        // Older clients do not retry a batch after CONCURRENT_TRANSACTIONS.
+        // Older clients do not retry a batch after CONCURRENT_TRANSACTIONS, so they get NOT_ENOUGH_REPLICAS, which is
+        // retriable.
         return code == ErrorCode.TRANSACTION_ENDING && version < LEADER_ENLISTS
                 ? Errors.NOT_ENOUGH_REPLICAS
                 : KafkaErrors.of(code);
@@ -273,7 +278,7 @@ final class ProduceRequests {
                                     .setBatchIndexErrorMessage(record.message()))
                             .toList());
         }
-        // Kafka omits the log start offset if it refuses a batch without reading it.
+        // As in Kafka, omit the log start offset for the errors that Kafka detects before it reads the batch.
         backend.replicas()
                 .status(id)
                 .filter(status -> error != Errors.MESSAGE_TOO_LARGE && error != Errors.CORRUPT_MESSAGE)

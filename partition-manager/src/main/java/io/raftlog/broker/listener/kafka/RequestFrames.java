@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Splits the bytes of a connection into requests, each with a four-byte length prefix.
  *
- * <p>Each request gets its own array, which is never reused: the Raft layer keeps an acknowledged batch for followers
- * that lag. The array grows with the received bytes, so a length prefix alone costs no memory. If no memory is left,
- * the connection is not read until some is released. One small control request at a time is admitted in any case.
+ * <p>Each request gets its own array, which is never reused, because the Raft layer may still need an acknowledged
+ * batch for a lagging follower. The array grows with the received bytes, so a length prefix alone costs no memory. If
+ * no memory is left, the connection is not read until some is released. As an exception, one small request other than
+ * Produce is always admitted.
  *
  * <p>Confined to the connection's event loop.
  */
@@ -35,7 +36,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     /** Above this size the array only doubles, so that a stalled request holds at most twice what it has sent. */
     private static final int MAX_FAST_GROWTH_BYTES = 2 << 20;
 
-    /** The heap of a small parsed request, in addition to its bytes. */
+    /** The estimated heap overhead of a small parsed request, in addition to its serialized bytes. */
     private static final int OVERHEAD_BYTES = 512;
 
     /** The Netty event that tells a connection that the memory pool has evicted one of its leases. */
@@ -61,11 +62,14 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     private int filled;
     private @Nullable Lease lease;
 
-    /** The latest control request that was admitted without regard to the capacity. */
+    /** The lease of the latest small request that was admitted without checking the memory pool's capacity. */
     private @Nullable Lease exempt;
 
     private boolean waiting;
-    /** Whether a request of this connection waits for its quorum. The {@link MemoryPool} reads it on any thread. */
+    /**
+     * Whether a request of this connection waits for its quorum. The {@link MemoryPool} reads this field from any
+     * thread.
+     */
     private volatile boolean awaitsQuorum;
 
     /**
@@ -84,8 +88,8 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Limits socket reads while memory is scarce, because bytes beyond the lease stay in {@link #input}, where no
-     * budget counts them.
+     * Limits the size of socket reads while memory is scarce. Bytes that do not fit into the request's lease stay in
+     * {@link #input}, where no budget counts them.
      */
     private int maxReadBytes() {
         long granted = lease == null ? 0 : Math.max(0, Math.min(length, lease.bytes()) - filled);
@@ -103,8 +107,8 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Sets whether the connection is paused until a batch has its quorum. Meanwhile its requests do not count as
-     * stalled.
+     * Sets whether the connection is paused until a quorum acknowledges a batch. During that pause, the memory pool
+     * does not treat the connection's requests as stalled.
      */
     void setAwaitsQuorum(boolean awaitsQuorum) {
         this.awaitsQuorum = awaitsQuorum;
@@ -181,7 +185,10 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** A produce request is never exempt, because it keeps its memory after its connection is closed. */
+    /**
+     * Whether the next request is admitted even if the memory pool is full. A produce request never is, because it
+     * keeps its memory even after its connection is closed.
+     */
     private boolean isExempt() {
         return length <= NodeBudgets.CONTROL_REQUEST_BYTES
                 && (exempt == null || exempt.bytes() == 0)

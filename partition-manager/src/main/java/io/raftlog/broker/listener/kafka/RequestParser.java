@@ -17,19 +17,25 @@ import org.jspecify.annotations.Nullable;
  * coordinator and the fetch sessions keep parts of requests.
  *
  * <p>Kafka's generated code calls {@link #remaining} once for each list, between reading its length and reading its
- * entries. That call counts the entries, before any of them is allocated. {@code RequestParserTest} checks this for
- * every list of every request.
+ * entries. This class uses that call to count the entries before any of them is allocated. {@code RequestParserTest}
+ * checks this for every list of every request.
  *
  * <p>An instance parses one request on one thread.
  */
 final class RequestParser extends ByteBufferAccessor {
-    /** The limit on one list. Kafka's classes hash the keys of some lists, and collisions take quadratic time. */
+    /**
+     * The limit on the entries of one list. Kafka's classes store some lists in hash tables, which take quadratic time
+     * to fill if many keys collide.
+     */
     static final int MAX_LIST_ENTRIES = 32_768;
 
     /** A request and its number of entries. The count may include one more for each list. */
     record Parsed(AbstractRequest body, int entries) {}
 
-    /** A request has too many entries. It has no stack trace, because it is an expected result. */
+    /**
+     * Thrown if a request has too many list entries. The exception has no stack trace, because it is an expected
+     * result.
+     */
     static final class TooManyEntriesException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -54,7 +60,7 @@ final class RequestParser extends ByteBufferAccessor {
      */
     static Parsed parse(RequestContext context, ByteBuffer body, int maxEntries) {
         if (!context.header.isApiVersionSupported()) {
-            // ApiVersions of a newer client is answered without reading its body (KIP-511).
+            // An ApiVersions request with an unsupported version is answered without reading its body (KIP-511).
             return new Parsed(context.parseRequest(body.duplicate()).request, 0);
         }
         var parser = new RequestParser(body.duplicate(), maxEntries);
@@ -76,8 +82,9 @@ final class RequestParser extends ByteBufferAccessor {
     }
 
     /**
-     * Refuses a string that no response and no record could hold. Each invalid byte of UTF-8 is decoded to a character
-     * of three bytes, and one such id in the node's state would make every listing of that state fail.
+     * Refuses a string that would be too long to serialize again. Invalid UTF-8 can triple in size, because each
+     * invalid byte becomes a three-byte replacement character. If the node stored such an id, every response that lists
+     * the id would fail.
      */
     @Override
     public String readString(int length) {

@@ -11,8 +11,8 @@ import org.apache.kafka.common.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the first error in a response, for the request metrics, and abbreviates error messages. Kafka's messages have errors at different depths and
- * share only the field name, so this uses reflection.
+ * Finds the first error in a response, for the request metrics, and abbreviates error messages. This class uses
+ * reflection, because Kafka's messages have their errors at different depths, and have only the field name in common.
  */
 final class ResponseErrors {
     /** For each message class, the getters of its error code and of its nested collections. */
@@ -27,7 +27,7 @@ final class ResponseErrors {
         }
     };
 
-    /** The setters of the strings that are only for people to read, by their getters. */
+    /** Maps the getter name of each human-readable message field to the name of its setter. */
     private static final Map<String, String> MESSAGE_SETTERS =
             Map.of("errorMessage", "setErrorMessage", "statusDetail", "setStatusDetail");
 

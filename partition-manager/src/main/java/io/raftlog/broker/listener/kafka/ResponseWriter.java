@@ -28,7 +28,10 @@ final class ResponseWriter implements Writable {
     /** The limit on the record bytes that are copied into one response. */
     private static final int MAX_COPIED_BYTES = 32 * 1024;
 
-    /** The limit on a response, without the records that are sent from their files. It is in direct memory. */
+    /**
+     * The size limit of the part of a response that is serialized into direct memory. Records that are sent from their
+     * files do not count.
+     */
     private static final long MAX_BYTES = NodeBudgets.MAX_RESPONSE_BYTES;
 
     private static final int PART_BYTES = 256;
@@ -61,8 +64,8 @@ final class ResponseWriter implements Writable {
         try {
             body.addSize(size, cache, version);
         } catch (RuntimeException e) {
-            // A message that quotes a caller's value may be too long. That is rare, so other responses are not
-            // searched.
+            // An error message that quotes a caller's value may be too long to serialize. That is rare, so messages are
+            // abbreviated only after serialization has failed.
             if (ResponseErrors.abbreviateMessages(body)) {
                 return write(allocator, api, version, correlationId, body);
             }

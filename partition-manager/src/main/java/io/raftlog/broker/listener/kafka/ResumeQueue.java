@@ -11,12 +11,15 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The connections that have yielded their event loop. Each iteration of a loop resumes only one of them, in FIFO order.
- * So the delay of other connections does not grow with the number of those that are busy.
+ * Other connections therefore wait no longer if there are many busy connections.
  *
  * <p>Thread-safe. Each method must be called on the event loop that it is given.
  */
 final class ResumeQueue {
-    /** A loop has an entry exactly while {@link #resumeNext} is scheduled on it. */
+    /**
+     * The waiting connections of each event loop. A loop has an entry exactly while {@link #resumeNext} is scheduled on
+     * it.
+     */
     private final Map<EventExecutor, Set<Runnable>> waiting = new ConcurrentHashMap<>();
 
     void add(EventExecutor loop, Runnable resume) {

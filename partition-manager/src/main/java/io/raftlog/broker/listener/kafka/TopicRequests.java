@@ -75,8 +75,8 @@ final class TopicRequests {
     }
 
     /**
-     * Returns the time that is left to wait for leaders. The wait ends before the request times out, because Kafka's
-     * clients would then retry and get TOPIC_ALREADY_EXISTS. A client without a timeout does not wait (KIP-4).
+     * Returns the time that is left to wait for leaders. The wait ends before the request times out, because after a
+     * timeout Kafka's clients retry and get TOPIC_ALREADY_EXISTS. A client without a timeout does not wait (KIP-4).
      */
     private static Supplier<Optional<Duration>> leaderWait(int timeoutMs) {
         long deadlineNanos =

@@ -28,7 +28,7 @@ import org.apache.kafka.common.requests.DescribeTransactionsRequest;
 import org.apache.kafka.common.requests.ListTransactionsRequest;
 
 /**
- * Lists and describes transactions, from this node's replica.
+ * Lists and describes transactions, from this node's replica of the metadata.
  *
  * <p>Thread-safe.
  */
@@ -39,7 +39,10 @@ final class TransactionListRequests {
                     Stream.of("PrepareEpochFence", "Dead"))
             .collect(Collectors.toUnmodifiableSet());
 
-    /** Bounds the cost of matching a pattern against all ids. It allows a 50-character pattern with 200,000 UUIDs. */
+    /**
+     * Bounds the cost of matching a pattern against all transactional ids. The limit is enough to match a 50-character
+     * pattern against 200,000 UUIDs.
+     */
     private static final long MAX_MATCH_STEPS = 500_000_000;
 
     private final KafkaBackend backend;

@@ -143,7 +143,8 @@ final class TransactionRequests {
                 .flatMap(topic -> topic.partitions().stream().map(index -> partition(topic.name(), index)))
                 .toList();
         if (partitions.contains(Optional.<PartitionId>empty())) {
-            // As in Kafka, no partition is added, and a repeated partition appears once in the response.
+            // A partition is unknown. As in Kafka, none of the partitions is added, and duplicates appear only once in
+            // the response.
             request.v3AndBelowTopics()
                     .forEach(topic -> topic.setPartitions(
                             topic.partitions().stream().distinct().toList()));

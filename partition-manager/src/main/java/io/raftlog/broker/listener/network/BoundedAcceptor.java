@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * Gives each connection that a Netty listener accepts a slot of a {@link SlotPool}, and closes the evicted ones.
+ * Takes a slot from a {@link SlotPool} for each accepted connection, and closes the connections that the pool evicts.
  *
  * <p>Confined to the event loop of the server channel.
  */
@@ -77,7 +77,10 @@ public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Closes a connection from any thread. It bypasses the handlers, because HTTP/2 would wait for open calls. */
+    /**
+     * Closes a connection from any thread. The close bypasses the pipeline, because the HTTP/2 handler would wait for
+     * open calls to finish.
+     */
     public static void abort(Channel connection) {
         if (connection.isOpen()) {
             connection.eventLoop().execute(() -> connection.unsafe().close(connection.newPromise()));

@@ -33,7 +33,7 @@ public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection
 
     private static final int LINKED = 0;
 
-    /** Up to this size, a search is a scan. */
+    /** Up to this many elements, a search scans the list instead of using a hash index. */
     private static final int MAX_SCAN = 8;
 
     /** An element, hashed by its key. {@code prev} and {@code next} are only a membership flag, not a linked list. */
@@ -95,7 +95,7 @@ public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection
         }
     }
 
-    /** Returns the first element with the key of {@code key}, or null. */
+    /** Returns the first element that has the same key as the argument, or null. */
     public final @Nullable E find(@Nullable E key) {
         return withKey(key).findFirst().orElse(null);
     }
@@ -105,7 +105,9 @@ public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection
         return withKey(key).findAny().isPresent();
     }
 
-    /** Removes {@code key} itself if it is an element, and otherwise the first element with its key. */
+    /**
+     * Removes the argument itself if it is in this collection, and otherwise the first element that has the same key.
+     */
     @Override
     public final boolean remove(@Nullable Object key) {
         int position = -1;
@@ -165,7 +167,7 @@ public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection
         return valuesList().iterator();
     }
 
-    /** A view that supports removal. Its iterators see the elements that are added meanwhile. */
+    /** A view that supports removal. Its iterators also see elements that are added during the iteration. */
     public List<E> valuesList() {
         return new AbstractList<>() {
             @Override

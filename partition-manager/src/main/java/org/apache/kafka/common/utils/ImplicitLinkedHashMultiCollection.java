@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** An {@link ImplicitLinkedHashCollection} whose keys may repeat. It replaces Kafka's class for the same reason. */
+/**
+ * An {@link ImplicitLinkedHashCollection} whose keys may repeat. Like its superclass, it replaces a Kafka class that
+ * takes cubic time if keys collide.
+ */
 public class ImplicitLinkedHashMultiCollection<E extends ImplicitLinkedHashCollection.Element>
         extends ImplicitLinkedHashCollection<E> {
     public ImplicitLinkedHashMultiCollection() {}
@@ -23,7 +26,7 @@ public class ImplicitLinkedHashMultiCollection<E extends ImplicitLinkedHashColle
         return true;
     }
 
-    /** Returns all elements with the key of {@code key}, in the collection's order. */
+    /** Returns all elements that have the same key as the argument, in the collection's order. */
     public final List<E> findAll(@Nullable E key) {
         return withKey(key).collect(Collectors.toList());
     }

@@ -1,4 +1,7 @@
-/** Replacements for two classes of kafka-clients whose cost a caller can make cubic. See docs/design/budgets.md. */
+/**
+ * Replacements for two classes of kafka-clients that take cubic time if a client sends colliding keys. See
+ * docs/design/budgets.md.
+ */
 @NullMarked
 package org.apache.kafka.common.utils;
 

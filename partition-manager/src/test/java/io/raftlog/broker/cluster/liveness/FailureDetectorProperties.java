@@ -78,7 +78,7 @@ class FailureDetectorProperties {
 
         cluster.failElections(failures);
         cluster.kill(1);
-        // Each attempt takes as long as the first, and the pause doubles after each failed one.
+        // Allow one second per election attempt, plus a backoff that doubles after each failure.
         long pause = SimulatedCluster.SETTINGS.electionTimeoutMs() + ElectionTimeoutMargin.extraMs(GROUPS);
         cluster.runFor((failures + 1) * 1_000L + ((1L << failures) - 1) * pause);
 
@@ -178,7 +178,7 @@ class FailureDetectorProperties {
         Random random = new Random(seed);
         SimulatedCluster cluster = new SimulatedCluster(nodes, random, 1);
         groups(cluster, random, 1, nodes);
-        // With more than three nodes, node 2 responds immediately, which is not a quorum yet.
+        // With more than three nodes, node 2 is not delayed, because its response alone does not make a quorum.
         IntStream.rangeClosed(nodes == 3 ? 2 : 3, nodes).forEach(node -> cluster.delayResponses(node, responseDelayMs));
         cluster.runFor(1_000);
 

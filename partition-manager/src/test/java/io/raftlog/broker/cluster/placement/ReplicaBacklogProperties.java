@@ -26,7 +26,10 @@ class ReplicaBacklogProperties {
     private static final int OPENINGS_PER_ROUND = 3;
     private static final TopicCreator FLOODER = new TopicCreator(1, 1);
 
-    /** A node that replaces its backlog after every round, as it does while the metadata keeps changing. */
+    /**
+     * A simulated node that rebuilds its {@code ReplicaBacklog} after every round, as a real node does while the
+     * metadata keeps changing.
+     */
     private static final class Node {
         final MemoryMetadata metadata = new MemoryMetadata(1);
         final List<PartitionId> missing = new ArrayList<>();
@@ -86,7 +89,8 @@ class ReplicaBacklogProperties {
     void aTopicDoesNotWaitForAClientThatKeepsCreatingTopics(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 6) int partitions, @ForAll boolean sameHost) {
         Node node = new Node(seed);
-        // A client on another host gains nothing from using a connection for each topic.
+        // If the flooding client is on another host, it uses a new connection for each topic. That must not gain it
+        // priority.
         for (int i = 0; i < 30; i++) {
             node.create(sameHost ? FLOODER : new TopicCreator(FLOODER.host(), i), 1);
         }

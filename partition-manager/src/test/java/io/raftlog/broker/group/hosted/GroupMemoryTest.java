@@ -33,7 +33,10 @@ class GroupMemoryTest extends KafkaGroupRequests {
     private static final String LONG = "x".repeat(4_000);
     private static final short HAS_PENDING_MEMBERS = 4;
 
-    /** The ways to make the coordinator keep {@link #LONG}, or as much in short names. */
+    /**
+     * The ways in which a client can make the coordinator retain the string {@link #LONG}, or as many bytes in short
+     * names.
+     */
     enum Growth {
         GROUP_ID,
         OFFSET_METADATA,
@@ -78,7 +81,7 @@ class GroupMemoryTest extends KafkaGroupRequests {
         int accepted = 0;
         while (accepted < 1_000 && grows(Growth.GROUP_ID, accepted)) {
             accepted++;
-            // A new group is counted with an upper bound until the next count, a second later.
+            // The coordinator overestimates a new group's size until it measures its groups again, a second later.
             groups.advance(1_000);
         }
 
@@ -193,7 +196,7 @@ class GroupMemoryTest extends KafkaGroupRequests {
             case CLASSIC_METADATA -> joins((short) 3, "classic", LONG);
             case PENDING_MEMBER -> joins(HAS_PENDING_MEMBERS, LONG, "");
             case GROUP_OF_A_REFUSED_COMMIT -> commits(number + LONG, 0, LONG + LONG);
-            // The member's record cannot be serialized.
+            // The member is refused, because its rack id is too long to be serialized.
             case TIMEOUT_OF_A_REFUSED_MEMBER ->
                 heartbeat(joining(number)
                                 .setMemberId(number + LONG)

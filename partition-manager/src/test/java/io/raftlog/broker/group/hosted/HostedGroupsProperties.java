@@ -42,7 +42,7 @@ class HostedGroupsProperties {
         final List<SimulatedMember> members = new ArrayList<>();
         final Map<PartitionId, Long> acknowledged = new HashMap<>();
         final Map<PartitionId, Long> seen = new HashMap<>();
-        /** The member that was given a partition, by partition and member epoch. */
+        /** Maps a partition and a member epoch to the member that was assigned the partition in that epoch. */
         final Map<Map.Entry<PartitionId, Integer>, UUID> given = new HashMap<>();
 
         final List<SentHeartbeat> sent = new ArrayList<>();
@@ -102,8 +102,8 @@ class HostedGroupsProperties {
         }
 
         /**
-         * Asserts that any other member that still reads the partition was removed from the group or had an old
-         * heartbeat redelivered. Such a member cannot commit.
+         * Asserts that no other member still reads the partition. Members that were removed from the group, or whose
+         * old heartbeat was redelivered, are exempt because they cannot commit.
          */
         private void assertNoOtherMemberReads(PartitionId partition, SimulatedMember given) {
             Set<UUID> inGroup = new HashSet<>();
@@ -248,8 +248,8 @@ class HostedGroupsProperties {
     }
 
     /**
-     * A heartbeat from before an assignment is delivered after it, so the coordinator believes that the member has
-     * revoked the newly assigned partitions.
+     * An old heartbeat is delivered after a new assignment, so the coordinator believes that the member has revoked the
+     * newly assigned partitions.
      */
     @Example
     void afterALateHeartbeatOnlyOneOfTwoReadersCanCommit() {
@@ -263,8 +263,8 @@ class HostedGroupsProperties {
     }
 
     /**
-     * A moving partition is not consumed until its new owner learns that it was revoked, so that member must poll
-     * faster.
+     * Nobody consumes a revoked partition until its new owner's next heartbeat, so the new owner must send heartbeats
+     * more often.
      */
     @Example
     void onlyMembersThatWaitForPartitionsGetAShorterHeartbeatInterval() {

@@ -57,13 +57,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends unusual requests of all three protocols to one group. The fuzzer rarely builds the states that need several
- * members, timeouts or a failover, which are cheap in virtual time.
+ * Sends unusual requests of all three protocols to one group. In virtual time it cheaply reaches states that the fuzzer
+ * rarely does, because they need several members, timeouts or a failover.
  */
 class HostileGroupRequestsProperties {
     private static final int STEPS = 40;
 
-    /** These seeds reached a log that no coordinator could load, and three failures of a classic group's upgrade. */
+    /**
+     * Regression seeds: one produced a log that no coordinator could load, and three made a classic group's protocol
+     * upgrade fail.
+     */
     @Example
     void earlierFindingsStayFixed() {
         LongStream.of(1_734_261, 7_919, 4_854_347, 9_890_831).forEach(this::noRequestMakesTheCoordinatorLogAnError);
@@ -316,7 +319,10 @@ class HostileGroupRequestsProperties {
             }
         }
 
-        /** Does not wait for the response, because a classic member waits for the others. */
+        /**
+         * Does not wait for the response, because a request of the classic protocol may block until other members send
+         * theirs.
+         */
         private void send(CompletableFuture<?> response) {
             groups.settle();
             response.getNow(null);

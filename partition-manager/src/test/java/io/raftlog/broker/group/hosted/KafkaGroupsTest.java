@@ -128,7 +128,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
                     .setMemberId(member.memberId())
                     .setGroupInstanceId(null)
                     .setRebalanceTimeoutMs(0);
-            // Other metadata starts a rebalance.
+            // Rejoin with different metadata, which starts a rebalance.
             rejoin.protocols().find("p").setMetadata(new byte[1]);
             member = groups.await(kafka.join(context(ApiKeys.JOIN_GROUP, (short) 5), rejoin));
         }

@@ -25,7 +25,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MemberSessionsTest extends KafkaGroupRequests {
     private static final int KAFKA_SESSION_MS = 45_000;
     private static final String SDK = new UUID(7, 1).toString();
-    /** The id of the Kafka member. It has the same form as an SDK member's id, which a Kafka client may choose. */
+    /**
+     * The id of the Kafka member. It looks like an SDK member's id, because a Kafka client is free to choose such an
+     * id.
+     */
     private static final String KAFKA = new UUID(7, 2).toString();
 
     @ParameterizedTest
@@ -60,7 +63,10 @@ class MemberSessionsTest extends KafkaGroupRequests {
         assertThat(joinWithSdk().getSessionTimeoutMs()).isEqualTo(SESSION_MS);
     }
 
-    /** The proposer validates the settings, but the metadata group stores whatever a node proposes. */
+    /**
+     * An invalid setting can reach the coordinator, because only the proposing node validates it. The metadata group
+     * stores any value.
+     */
     @Test
     void anInvalidOverrideIsIgnoredAndTheNextCoordinatorStarts() {
         configure(Map.of("consumer.session.timeout.ms", "soon"), Set.of());

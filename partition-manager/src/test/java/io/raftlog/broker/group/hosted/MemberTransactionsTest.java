@@ -99,7 +99,7 @@ class MemberTransactionsTest {
         assertThat(groups.awaitError(start)).isEmpty();
     }
 
-    /** The open transaction would hide all later records from read-committed consumers. */
+    /** If it were not aborted, the open transaction would hide all later records from read-committed consumers. */
     @Test
     void theOpenTransactionOfAFormerMemberIsAbortedBeforeItsSuccessorBegins() {
         heartbeat(member);

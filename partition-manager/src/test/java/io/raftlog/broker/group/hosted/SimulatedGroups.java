@@ -133,7 +133,7 @@ final class SimulatedGroups {
         run();
     }
 
-    /** The other node becomes the leader. The former one may learn of it, or still believe that it leads. */
+    /** Makes the other node the leader. Unless the former leader is notified, it still believes that it leads. */
     void failOver(int survivors, boolean formerIsNotified) {
         GroupLog leaderLog = log.failOver(survivors);
         HostedGroups former = coordinator();

@@ -56,7 +56,8 @@ class StreamsMemoryTest extends KafkaGroupRequests {
         groups.log.createTopic(SOURCE, 500);
         groups.settle();
         int epoch = send(joining(topology(40, 2))).memberEpoch();
-        // The timer needs the configured topology, which the library keeps from the second heartbeat on.
+        // Send a second heartbeat: only then does Kafka's coordinator keep the configured topology, which its timer
+        // needs.
         var second = send(
                 new StreamsGroupHeartbeatRequestData().setMemberId("member").setMemberEpoch(epoch));
         assertThat(second.errorCode()).isEqualTo(Errors.NONE.code());

@@ -170,7 +170,7 @@ class CallLimitsTest {
             await().atMost(DEADLINE).until(() -> budgets.requests().usage().waiting() == 1);
             caller.begin(3, ECHO);
 
-            // The server has one event loop, which would have read the second call before it serves a later one.
+            // The server has only one event loop, so once this call is served, the server has also read the call above.
             assertServed(4);
             await().atMost(DEADLINE).until(() -> budgets.grpcCalls().usage().open() == 1);
             held.forEach(Lease::release);
@@ -295,7 +295,8 @@ class CallLimitsTest {
                 };
                 caller.send(RawHttp2.DATA, 0, 1, message);
                 assertThat(serialized).succeedsWithin(DEADLINE);
-                // The refusal of another call flushes the connection while the response is on its way.
+                // Start a call that is refused. The refusal makes the server flush the connection before the first
+                // response is written.
                 caller.begin(3 + 2 * i, "test.Service/Unknown");
                 endOf(3 + 2 * i, caller);
                 flushed.complete(null);

@@ -137,7 +137,10 @@ class GrpcEndpointsTest {
         }
     }
 
-    /** Members can share one subscription in memory. The last two sizes overflow protobuf's own count. */
+    /**
+     * A response can be huge although it takes little memory, because members can share one subscription. The last two
+     * sizes overflow the int in which protobuf computes a message's size.
+     */
     @ParameterizedTest
     @ValueSource(ints = {25, 2_049, 4_097})
     void aResponseAboveTheLimitIsRefused(int mebibytes) {

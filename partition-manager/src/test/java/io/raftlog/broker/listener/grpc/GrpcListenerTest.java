@@ -80,7 +80,7 @@ class GrpcListenerTest {
         assertThat(produced.getCorrelationId()).isEqualTo(7);
         assertThat(produced.hasError()).isFalse();
         ByteBuffer found = fetched.getPartitions(0).getBatches().asReadOnlyByteBuffer();
-        // The prefix differs: it has the assigned offset and the leader epoch.
+        // Skip the batch's prefix, in which the node has set the offset and the leader epoch.
         assertThat(found.position(RecordBatch.PREFIX_BYTES)).isEqualTo(batch.position(RecordBatch.PREFIX_BYTES));
         assertThat(fetched.getPartitions(0).getHighWatermark()).isEqualTo(1);
         await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.node.fetchMemory.usedBytes() == 0);
@@ -91,7 +91,7 @@ class GrpcListenerTest {
         int count = ListEntries.MAX + 1;
         var unknown = UnknownFieldSet.Field.newBuilder();
         IntStream.range(0, count).forEach(unknown::addVarint);
-        // Field 1 is known, but has another wire type.
+        // Field 1 is in the schema, but is sent with the wrong wire type, so protobuf treats it as unknown.
         var nested = PartitionId.newBuilder()
                 .setUnknownFields(UnknownFieldSet.newBuilder()
                         .addField(1, unknown.build())

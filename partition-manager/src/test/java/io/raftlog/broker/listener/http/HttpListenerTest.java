@@ -110,7 +110,8 @@ class HttpListenerTest {
             socket.setSoTimeout(TIMEOUT_MS);
             socket.getOutputStream().write("GET /late HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
             socket.shutdownOutput();
-            // The listener has one event loop, which sees the end of the input before it serves a later caller.
+            // The listener has only one event loop, so once this request is served, the listener has seen the
+            // half-close above.
             send(GOOD);
 
             page.complete(HttpPage.text(200, "late"));

@@ -20,13 +20,16 @@ import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProt
 import org.apache.kafka.common.utils.ImplicitLinkedHashCollection;
 import org.apache.kafka.common.utils.ImplicitLinkedHashMultiCollection;
 
-/** Compares the replacements of Kafka's keyed lists with the classes in kafka-clients. */
+/**
+ * Compares raftlog's replacements of Kafka's {@code ImplicitLinkedHashCollection} classes with the originals in
+ * kafka-clients.
+ */
 class KeyedListProperties {
     private static final ClassLoader KAFKA = new URLClassLoader(
             new URL[] {location(JoinGroupRequestProtocol.class), location(KeyedListProperties.class)},
             ClassLoader.getPlatformClassLoader());
 
-    /** Applies random operations to both kinds of list, and returns what each of them showed. */
+    /** Applies random operations to both kinds of list, and returns the observed results. */
     public record Operations(long seed) implements Callable<List<String>> {
         @Override
         public List<String> call() {
@@ -69,7 +72,10 @@ class KeyedListProperties {
         assertThat(new Operations(seed).call()).isEqualTo(original.call());
     }
 
-    /** Fails if a new version of Kafka adds a member, which its other classes would then miss. */
+    /**
+     * Fails if a new version of Kafka adds a method or field that the replacements lack, because Kafka's other classes
+     * might use it.
+     */
     @Example
     void theReplacementsAreInEffectAndHaveAllPublicMembers() throws ClassNotFoundException {
         for (Class<?> own : List.of(

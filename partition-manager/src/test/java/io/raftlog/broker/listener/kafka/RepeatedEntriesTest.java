@@ -76,7 +76,9 @@ class RepeatedEntriesTest {
                 .containsEntry(Errors.INVALID_REQUEST, REFUSED);
     }
 
-    /** The node's time stands still, so a second barrier would never start. */
+    /**
+     * The node's clock is frozen, so a request that needed a second metadata read barrier would hang and fail the test.
+     */
     @ParameterizedTest
     @MethodSource("requestsForUnknownTopics")
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

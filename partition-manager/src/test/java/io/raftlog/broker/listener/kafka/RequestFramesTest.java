@@ -23,7 +23,9 @@ import org.junit.jupiter.api.Test;
 class RequestFramesTest {
     private static final int MAX_BYTES = 32 << 20;
 
-    /** What a connection may hold beyond the capacity: one control request, with its overhead. */
+    /**
+     * The bytes that a connection may hold beyond the memory pool's capacity: one control request, with its overhead.
+     */
     private static final long EXEMPT_BYTES = NodeBudgets.CONTROL_REQUEST_BYTES + 512;
 
     static Slot slot() {
@@ -102,7 +104,7 @@ class RequestFramesTest {
         MemoryPool memory = new MemoryPool(1 << 20);
         var channel = new EmbeddedChannel(new RequestFrames(memory, slot(), MAX_BYTES));
         var reads = channel.config().getRecvByteBufAllocator().newHandle();
-        // A full read makes Netty enlarge the next one.
+        // Simulate a read that fills its buffer, so that Netty picks a larger buffer for the next read.
         reads.attemptedBytesRead(reads.guess());
         reads.lastBytesRead(reads.guess());
         int plenty = reads.allocate(UnpooledByteBufAllocator.DEFAULT).capacity();

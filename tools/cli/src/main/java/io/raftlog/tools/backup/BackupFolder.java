@@ -32,8 +32,8 @@ import java.util.stream.Stream;
  * The folder that holds the backups of a cluster. Each backup is a self-contained subfolder that is named after its
  * start time. Files that several backups share are hard-linked, so they are stored only once.
  *
- * <p>Names come from nodes and manifests, and neither is trusted. Every path in a backup is built by {@link #child},
- * which prevents path traversal through a name or a symbolic link.
+ * <p>Topic and file names come from nodes and manifests, and are not trusted. Every path in a backup is built by
+ * {@link #child}, which prevents path traversal through a name or a symbolic link.
  *
  * <p>Only one process at a time can open the folder for writing.
  */
@@ -42,8 +42,8 @@ final class BackupFolder implements AutoCloseable {
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS'Z'").withZone(ZoneOffset.UTC);
     private static final String INCOMPLETE = ".incomplete";
     /**
-     * The name pattern of an incomplete backup. It is strict, so that a user's files are never mistaken for one and
-     * deleted.
+     * The name pattern of an incomplete backup. It is strict, so that a user's files are never mistaken for an
+     * incomplete backup and deleted.
      */
     private static final Pattern INCOMPLETE_NAME =
             Pattern.compile("\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\d\\.\\d{3}Z\\.incomplete");
@@ -236,8 +236,8 @@ final class BackupFolder implements AutoCloseable {
     List<RecordFile> link(Topic topic, int partition, long first, Path into) throws IOException {
         for (Previous backup : previous) {
             List<RecordFile> files = backup.manifest().topics().stream()
-                    // Files of compacted topics are not reused. Compaction may have removed a tombstone since, and an
-                    // old file would then resurrect the deleted key.
+                    // Files of compacted topics are not reused. A key may have been deleted since the earlier backup,
+                    // and its tombstone compacted away. The old file would then resurrect the key.
                     .filter(known -> known.id().equals(topic.id()) && !known.compacted() && !topic.compacted())
                     .flatMap(known -> known.partitions().stream())
                     .filter(known -> known.partition() == partition)

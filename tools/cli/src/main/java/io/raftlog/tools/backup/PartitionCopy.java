@@ -18,7 +18,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the records of one partition into files, at least up to the end offset at the start of the copy.
+ * Copies the records of one partition into files, at least up to the end offset that the partition had when the copy
+ * began.
  *
  * <p>Confined to one thread.
  */
@@ -44,8 +45,8 @@ final class PartitionCopy {
     private static final int EMPTY_READS_BEFORE_WARNING = 10;
 
     /**
-     * Limits how often the copy of a compacted partition is extended to the current end offset, because producers may
-     * write faster than the copy reads.
+     * The maximum number of extra passes that copy a compacted partition up to its latest end offset. Without a limit,
+     * the copy would never end if producers write faster than it reads.
      */
     private static final int MAX_EXTENSIONS = 8;
 
@@ -97,8 +98,9 @@ final class PartitionCopy {
     }
 
     /**
-     * Removes the linked files that diverge from the partition, as after a recovery from a lost majority has truncated
-     * the log. A batch includes its offset and leader epoch, so if one batch matches, all earlier ones do (Raft §5.3).
+     * Removes the files linked from an earlier backup that do not match the partition's log. This happens if a recovery
+     * from a lost majority has truncated the log. A batch includes its offset and leader epoch, so if one batch
+     * matches, all earlier ones do (Raft §5.3).
      */
     private void unlinkDiverged(long end) throws Exception {
         while (!files.isEmpty()) {

@@ -29,7 +29,7 @@ import java.util.zip.CheckedInputStream;
  * @param crc32c the checksum of the whole file
  */
 public record RecordFile(long first, long end, long records, long bytes, long newest, long crc32c) {
-    /** The size of a batch's base offset and length fields, which the length does not include. */
+    /** The size of a batch's base offset and length fields, which are not counted in the batch's length. */
     private static final int LOG_OVERHEAD = Long.BYTES + Integer.BYTES;
 
     /** Receives the batches of a file in order. */

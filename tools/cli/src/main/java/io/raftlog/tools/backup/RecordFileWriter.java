@@ -38,7 +38,7 @@ final class RecordFileWriter implements AutoCloseable {
         this.first = first;
         this.end = first;
         this.path = folder.resolve(RecordFile.nameOf(first));
-        // An existing file would be a hard link, and writing to it would damage an earlier backup.
+        // Fail if the file exists. It would be a hard link into an earlier backup, which writing would damage.
         this.file = OwnerOnly.open(path, StandardOpenOption.CREATE_NEW);
         this.out = new CheckedOutputStream(new BufferedOutputStream(Channels.newOutputStream(file), 1 << 20), crc);
     }

@@ -44,7 +44,7 @@ final class Refusals {
         }
     }
 
-    /** Like {@link #attempt}, for a step without a result. */
+    /** Runs a step that has no result. If the cluster refuses the step, records the error. */
     void run(String part, Step step) throws Exception {
         attempt(part, () -> {
             step.run();

@@ -39,8 +39,8 @@ import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Restores a backup to a cluster that has none of its topics. Records keep their original offsets, so committed offsets
- * remain valid. If the cluster refuses a topic, partition or group, the rest is still restored.
+ * Restores a backup to a cluster on which the backup's topics do not exist yet. Records keep their original offsets, so
+ * committed offsets remain valid. If the cluster refuses a topic, partition or group, the rest is still restored.
  *
  * <p>Confined to one thread.
  */
@@ -75,10 +75,13 @@ public final class Restore {
      */
     public record TopicPlan(Topic topic, String name, int replicas, Duration retention, long expiredBytes) {}
 
-    /** The maximum size of one offset commit. The coordinator writes each commit as a single batch. */
+    /**
+     * The maximum size of one offset commit. A limit is needed because the group coordinator writes each commit as a
+     * single batch.
+     */
     private static final int MAX_COMMIT_BYTES = 256 << 10;
 
-    /** The size of a stored offset without its strings, rounded up. */
+    /** An upper estimate of the bytes that one committed offset takes in a commit, not counting its strings. */
     private static final int OFFSET_BYTES = 100;
 
     private final RaftlogClient client;

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 final class BenchPayload {
     private static final int BLOCK_BYTES = 1024 * 1024;
     /**
-     * The distance between the starts of consecutive values. It is odd, so every start position is used before one
-     * repeats.
+     * The distance between the start positions of consecutive values in the block of random bytes. It is odd, so every
+     * start position is used before one repeats.
      */
     private static final int STEP_BYTES = 4099;
 

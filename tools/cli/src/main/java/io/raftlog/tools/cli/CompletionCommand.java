@@ -32,7 +32,7 @@ final class CompletionCommand extends Subcommand {
 
     @Override
     protected ExitCode run() {
-        // The bash script also works in zsh, because it loads bashcompinit itself.
+        // The bash script also works in zsh, because the script itself loads zsh's bashcompinit.
         String script = switch (shell) {
             case BASH, ZSH -> AutoComplete.bash("raftlog", Main.commandLine(stdio()));
         };

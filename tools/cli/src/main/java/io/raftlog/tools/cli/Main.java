@@ -43,7 +43,7 @@ public final class Main {
         try {
             requireDecodable(stdio, arguments);
             StringWriter help = new StringWriter();
-            // Users and packaging scripts try --version first.
+            // Accept --version as an alias of the version command, because users and packaging scripts expect it.
             String[] command = List.of(arguments).equals(List.of("--version")) ? new String[] {"version"} : arguments;
             int exitCode = commandLine(root).setOut(new PrintWriter(help)).execute(command);
             stdio.out().write(help.toString().getBytes(StandardCharsets.UTF_8));

@@ -62,7 +62,7 @@ class PartitionCopyTest implements Backup.Listener {
         assertThat(warnings).singleElement().asString().contains("t/0", "may lack keys");
     }
 
-    /** Two earlier copies have the offsets 0 to 1 and 2 to 3. Then a recovery truncates the partition. */
+    /** Two earlier backups have copied the offsets 0 to 1 and 2 to 3. Then a recovery truncates the partition. */
     @ParameterizedTest
     @CsvSource({"4, 6, 2", "3, 6, 1", "3, 4, 1", "3, 3, 1", "2, 6, 1", "1, 6, 0", "0, 1, 0", "0, 0, 0"})
     void onlyFilesThatThePartitionStillHasAreReused(int kept, int newEnd, int reusedFiles) throws Exception {

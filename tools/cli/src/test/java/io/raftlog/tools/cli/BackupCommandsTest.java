@@ -380,7 +380,7 @@ class BackupCommandsTest {
         run("topic", "delete", "forged", "--yes");
     }
 
-    /** Returns a proxy of the object in which one method has another result. */
+    /** Returns a proxy of the object in which one method returns the given result. */
     private static <T> T returning(Class<T> type, T object, String method, Object result) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(),

@@ -50,7 +50,8 @@ class DebugBundleTest {
             assertThat(running.get("node-1/metrics.txt")).contains("raftlog_node_ready");
             assertThat(running.get("node-1/threads.txt")).contains("Full thread dump", "io.raftlog");
 
-            // A server's node is found by its configuration alone, and its log directory by its open files.
+            // On a server, the command must find the node from its configuration file alone, and the log directory from
+            // the node's open files.
             Path copy = Files.copy(configuration, folder.resolve("server.properties"));
             Map<String, String> server = bundle("--config", copy.toString());
             assertThat(server.get("missing.txt")).isEmpty();

@@ -281,7 +281,10 @@ class KafkaClientsDataTest {
                 .toList();
     }
 
-    /** The start of a group's series. The label of a long id continues with a hash. */
+    /**
+     * Returns the prefix of the group's line in the lag metric. For a long group id, the prefix ends before the hash in
+     * the label.
+     */
     private static String lagMetric(String group) {
         String label = group.length() > Names.MAX_LENGTH
                 ? group.substring(0, 200) + "..."

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what a server installation consists of: the systemd unit, and the configuration that setup writes. */
+/** Tests the parts of a server installation: the systemd unit, and the configuration that setup writes. */
 class ServiceTest {
     @TempDir
     private Path folder;

@@ -143,7 +143,7 @@ class TransactionCommandsTest {
         assertThat(bench.stdout())
                 .containsPattern("30 committed · \\d+ transactions/s · p50 ")
                 .containsPattern("commits of another group · alone p50 .*\n  beside the transactions · p50 ");
-        // Each transaction has three records, and three more transactions warm up. The check waits, because a commit
+        // Each transaction has three records, and the benchmark adds three warm-up transactions. Poll, because a commit
         // returns before its markers are written.
         await().atMost(DEADLINE)
                 .untilAsserted(() -> assertThat(

@@ -29,8 +29,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of a local cluster. The state file also marks the directory as belonging to raftlog: nothing is ever
- * deleted from a directory that lacks it.
+ * The directory of a local cluster. Its state file, {@code cluster.json}, marks the directory as belonging to raftlog:
+ * files are deleted only from a directory that has this file.
  *
  * <p>Thread-safe.
  */
@@ -158,7 +158,7 @@ final class ClusterDirectory {
                         "wait for it, then try again"));
     }
 
-    /** Like {@link #lock}; empty if another command holds the lock. */
+    /** Tries to lock the cluster. Returns empty if another command holds the lock. */
     Optional<Lock> tryLock() {
         try {
             FileChannel channel = OwnerOnly.open(root.resolve(LOCK_FILE), StandardOpenOption.CREATE);

@@ -17,9 +17,11 @@ final class ClusterPlan {
     static final int MAX_NODES = 5;
 
     private static final int RAFT_PORT_OFFSET = DefaultPorts.RAFT - DefaultPorts.CLIENT;
-    /** This offset is subtracted from the first port, so that the default 9401 gives Kafka's default port 9092. */
+    /**
+     * How far the Kafka ports lie below the client ports. The default client port 9401 gives Kafka's default port 9092.
+     */
     private static final int KAFKA_PORT_OFFSET = DefaultPorts.CLIENT - DefaultPorts.KAFKA;
-    /** This offset is added to the first port, so that the default 9401 gives 9480. */
+    /** How far the HTTP ports lie above the client ports. The default client port 9401 gives the HTTP port 9480. */
     private static final int HTTP_PORT_OFFSET = DefaultPorts.HTTP - DefaultPorts.CLIENT;
 
     private ClusterPlan() {}
@@ -51,7 +53,8 @@ final class ClusterPlan {
     /** Returns the cluster's state with new, free ports for all nodes. */
     static ClusterState moved(ClusterState cluster, int firstPort) {
         int count = cluster.nodes().size();
-        // Connections to a node's advertised Raft port are routed to that node, so no other node may use the port.
+        // Skip the advertised Raft ports. A moved node keeps its advertised port, and connections to that port are
+        // still routed to it.
         Set<Integer> known =
                 cluster.nodes().stream().map(ClusterState.Member::knownRaftPort).collect(Collectors.toSet());
         List<Integer> ports = FreePorts.find(firstPort, 3 * count).stream()
@@ -78,7 +81,7 @@ final class ClusterPlan {
                 FreePorts.find(max(cluster, ClusterState.Member::port) + 1, 1).get(0);
         int raftFrom = Math.max(max(cluster, ClusterState.Member::raftPort), port) + 1;
         int raftPort = FreePorts.find(raftFrom, 1).get(0);
-        // Ports stay ordered by node id, even if the other nodes had to skip a port.
+        // Search above the highest port of the existing nodes, so that ports stay ordered by node id.
         int kafkaFrom = max(cluster, ClusterState.Member::kafkaPort) + 1 + KAFKA_PORT_OFFSET;
         int kafkaPort = kafkaPorts(Math.max(port, kafkaFrom), 1).get(0);
         int httpFrom = max(cluster, ClusterState.Member::httpPort) + 1 - HTTP_PORT_OFFSET;

@@ -31,7 +31,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
      * @param joined whether the node was added after the cluster was created
      * @param config configuration keys of this node only; they override the cluster's
      * @param location the host address and network namespace of the node
-     * @param program the distribution that the node runs; empty for the build that starts it
+     * @param program the distribution that the node runs; empty for the same build as the process that starts the node
      */
     record Member(
             int id,
@@ -46,8 +46,8 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
             NodeLocation location,
             Optional<String> program) {
         Member {
-            // The state file may have been edited by hand, so validate the ports and pids before commands bind or
-            // signal them.
+            // The state file may have been edited by hand, so validate it before a command binds a port or signals a
+            // pid from it.
             if (id < 1) {
                 throw new IllegalArgumentException("node " + id + ": node ids start at 1");
             }
@@ -162,7 +162,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
         return new ClusterState(format, clusterId, merged, nodes);
     }
 
-    /** A copy with this node, which replaces the one with the same id. */
+    /** Returns a copy of this state that contains the given node, replacing any node with the same id. */
     ClusterState with(Member changed) {
         List<Member> all = new ArrayList<>(nodes);
         all.removeIf(node -> node.id() == changed.id());

@@ -28,8 +28,8 @@ public final class LocalCluster implements AutoCloseable {
     public static final String HOST = "127.0.0.1";
 
     /**
-     * How long a shutdown waits for the lock. The lock holder should fail and release it soon after its nodes are
-     * killed.
+     * How long a shutdown waits for the cluster's file lock. A command that holds the lock should fail and release it
+     * soon after the shutdown has killed the nodes.
      */
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(10);
 
@@ -172,7 +172,10 @@ public final class LocalCluster implements AutoCloseable {
                 .collect(Collectors.joining(","));
     }
 
-    /** A client configuration with the cluster id, so that another cluster on the same ports is refused. */
+    /**
+     * A client configuration with the cluster id, so that the client refuses to talk to another cluster on the same
+     * ports.
+     */
     public ClientConfig clientConfig() {
         return ClientConfig.of(addresses()).withClusterId(clusterId());
     }
@@ -446,7 +449,8 @@ public final class LocalCluster implements AutoCloseable {
         if (state != NodeState.STOPPED) {
             return Optional.empty();
         }
-        // Use only a halt note that the node's last process wrote. Older notes are about earlier runs.
+        // A halt note records why a node stopped itself. Use only a note from the node's last process. Older notes are
+        // about earlier runs.
         return HaltNotes.in(directory.data(node.id())).stream()
                 .filter(note ->
                         node.process().filter(last -> last.pid() == note.pid()).isPresent())

@@ -17,7 +17,8 @@ public record NodeLocation(String host, Optional<String> networkNamespace) {
     public static final NodeLocation LOOPBACK = new NodeLocation(LocalCluster.HOST, Optional.empty());
 
     public NodeLocation {
-        // The state file may have been edited, and the namespace becomes part of a command line.
+        // Validate the values, because the state file may have been edited and the namespace becomes part of a command
+        // line.
         if (host == null
                 || host.isBlank()
                 || !networkNamespace.map(NodeLocation::isName).orElse(true)) {

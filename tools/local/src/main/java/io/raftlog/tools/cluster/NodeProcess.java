@@ -29,8 +29,8 @@ final class NodeProcess {
     private static final int NATIVE_ACCESS_WARNING_SINCE = 24;
 
     /**
-     * Before this version, G1 cannot collect while a codec is in native code. By default an allocation then fails after
-     * two retries, even if the heap is full of garbage (JDK-8192647).
+     * Before this Java version, G1 cannot collect garbage while a compression codec runs native code. By default an
+     * allocation then fails after two retries, even if the heap is full of garbage (JDK-8192647).
      */
     private static final int REGION_PINNING_SINCE = 22;
 
@@ -83,7 +83,8 @@ final class NodeProcess {
         Path folder = directory.node(node.id());
         List<String> command = new ArrayList<>();
         command.add(onPath("setsid") ? "setsid" : "nohup");
-        // A JVM cannot set its umask, and Ratis and Logback create their files with the default mode.
+        // Set the umask in a shell, because a JVM cannot set its own. Otherwise the files of Ratis and Logback could be
+        // readable by other users.
         command.addAll(List.of("sh", "-c", "umask 077; exec \"$@\"", "sh"));
         command.addAll(node.location().launcher());
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

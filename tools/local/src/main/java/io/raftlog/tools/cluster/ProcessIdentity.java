@@ -94,7 +94,7 @@ public record ProcessIdentity(long pid, String startMark) {
         // until the last thread is gone.
         boolean lastThread = Integer.parseInt(fields[THREADS_FIELD - 3]) <= 1;
         boolean zombie = fields[0].equals("X") || (fields[0].equals("Z") && lastThread);
-        // The array begins with the third field.
+        // Subtract 3, because the array begins with field 3 of the stat file.
         String startTime = fields[START_TIME_FIELD - 3];
         return zombie ? Optional.empty() : Optional.of(new ProcessIdentity(pid, bootId + ":" + startTime));
     }

@@ -13,7 +13,10 @@ final class ProgressTimeout {
     /** CPU use above 1/50 of a core counts as activity. The background timers of a blocked JVM use less. */
     private static final int MIN_CPU_DIVISOR = 50;
 
-    /** The maximum time between two milestones, as a multiple of the timeout. Activity cannot extend it. */
+    /**
+     * The maximum time between two milestones, as a multiple of the timeout. Mere activity, such as CPU use, cannot
+     * extend this limit.
+     */
     static final int MAX_TIMEOUTS = 10;
 
     private final long timeoutNanos;

@@ -159,7 +159,7 @@ final class ReadinessWaiter {
         long now = System.nanoTime();
         if (stall.hasExpired(
                 milestones.values().stream().mapToLong(count -> count).sum(), cpu, now)) {
-            // The node that is furthest behind is the one that the others wait for.
+            // Report the node that is furthest behind, because the other nodes are waiting for it.
             throw failure(
                     ErrorCode.TIMED_OUT,
                     Collections.min(pending, Comparator.comparingInt(this::milestonesOf)),

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One connection through the proxy. It consists of the accepted client socket and a socket to the target. The target
- * socket is opened only while neither direction is cut.
+ * socket is not opened while a simulated fault cuts either direction.
  *
  * <p>Confined to the event loop.
  */
@@ -184,7 +184,8 @@ final class Bridge {
                 to.channel.shutdownOutput();
             }
         } catch (IOException e) {
-            // A failed write means that the socket is broken, so the flow from that socket ends too.
+            // A failed write means that the socket is broken, so also end the opposite flow, which reads from that
+            // socket.
             end(to, flow == forward ? reverse : forward, End.BROKEN);
             to.close(true);
         }

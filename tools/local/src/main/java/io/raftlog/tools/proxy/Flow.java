@@ -76,7 +76,8 @@ final class Flow {
     }
 
     /**
-     * Returns whether the connection must be reset, because bytes were dropped and the lane has stopped dropping them.
+     * Returns whether the connection must be reset: the lane has stopped dropping bytes, but the drops have left a gap
+     * in the stream.
      */
     boolean mustReset() {
         return lostBytes && lane.condition().state() != LinkState.DROPPED;
@@ -102,8 +103,8 @@ final class Flow {
     }
 
     /**
-     * Returns how the sender closed its side, once all bytes are delivered and the close is due. The result is returned
-     * only once; all other calls return null.
+     * Returns how the sender closed its side, but only after all bytes are delivered and the simulated delay of the
+     * close has passed. The result is returned only once; all other calls return null.
      */
     @Nullable
     End takeEnd(long nowNanos) {

@@ -4,7 +4,8 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One direction of the link between two nodes. Its condition applies to all connections between them.
+ * One direction of the link between two nodes. The lane's {@link LinkCondition} applies to all connections between
+ * these nodes.
  *
  * <p>Confined to the event loop, except for {@link #affectedBytes()}.
  */

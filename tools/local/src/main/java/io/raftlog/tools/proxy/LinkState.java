@@ -1,8 +1,8 @@
 package io.raftlog.tools.proxy;
 
 /**
- * Whether a lane delivers, holds or drops bytes. Cutting a lane does not close connections; the receiver just gets no
- * data.
+ * Whether a {@link Lane} delivers, holds or drops bytes. A lane that holds or drops bytes is called cut. Its
+ * connections stay open; the receiver just gets no data.
  */
 public enum LinkState {
     OPEN,

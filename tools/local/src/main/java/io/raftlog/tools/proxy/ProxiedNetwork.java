@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * A proxied network between the nodes of a cluster, in which faults can be injected for each direction. Clients bypass
- * these links and reach every node, so a test can send requests to a leader that does not know that it is cut off.
+ * these links and reach every node, so a test can send requests to an isolated node that still considers itself the
+ * leader.
  *
  * <p>A relay accepts connections even while a lane is cut, but forwards nothing. In a real network partition the
  * connection would not be established, but the caller sees a timeout in both cases.

@@ -8,8 +8,8 @@
  *                                │  reverse: Flow on Lane 2→1
  * </pre>
  *
- * <p>A lane is a direction between two nodes, for connections dialed from either side: if 2→1 is cut, both requests
- * and responses of node 2 are lost.
+ * <p>A lane is one direction between two nodes. It applies to all their connections, whichever node opened them: if 2→1
+ * is cut, both requests and responses of node 2 are lost.
  */
 @NullMarked
 package io.raftlog.tools.proxy;

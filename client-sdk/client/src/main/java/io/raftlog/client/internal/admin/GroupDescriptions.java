@@ -99,7 +99,8 @@ final class GroupDescriptions {
     }
 
     /**
-     * Throws if the entry of any group has an error. A node that is no longer the coordinator reports that per group.
+     * Throws if the entry of any group has an error. A node that has stopped being the coordinator reports its error in
+     * each group's entry, not for the response as a whole.
      */
     static GetGroupLagResponse checkGroupErrors(GetGroupLagResponse response) {
         response.getGroupsList().forEach(ClientWire::checkError);

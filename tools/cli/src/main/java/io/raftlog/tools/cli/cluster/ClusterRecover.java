@@ -86,7 +86,7 @@ final class ClusterRecover extends ChangingSubcommand {
                 clusterId);
         RecoveryReport applied =
                 RaftlogClient.recover(clientConfig().withClusterId(clusterId), planId, ChangeMode.APPLY);
-        // Print the report before waiting, because it cannot be computed again.
+        // Print the report before waiting, because the wait may fail and the report cannot be computed again.
         output().print(
                         applied,
                         it -> lines(
@@ -169,7 +169,8 @@ final class ClusterRecover extends ChangingSubcommand {
                 .anyMatch(move -> move.phase() == ReplicaMove.Phase.RECOVERING)) {
             return false;
         }
-        // A node that has not restarted yet still describes the cluster as it was, so the leaders are checked too.
+        // Also check readiness and leaders, because a node that has not restarted yet reports the placement from before
+        // the recovery.
         var cluster = await(admin().describeCluster());
         return cluster.metadataLeader().isPresent()
                 && HealthView.ready(cluster).containsAll(plan.survivors())
@@ -215,8 +216,8 @@ final class ClusterRecover extends ChangingSubcommand {
                     if (leader.isEmpty()) {
                         return false;
                     }
-                    // If the high watermark has reached the committed offset again, the group may have committed that
-                    // offset after the recovery.
+                    // The committed offset is certainly obsolete only if it is above the high watermark. Otherwise the
+                    // group may have committed it after the recovery.
                     rewind(
                             group,
                             lag.partition(),
@@ -229,7 +230,7 @@ final class ClusterRecover extends ChangingSubcommand {
         return true;
     }
 
-    /** @param obsolete whether the offset was certainly committed for the lost records */
+    /** @param obsolete whether the offset was certainly committed before the recovery, and so refers to lost records */
     private void rewind(GroupListing group, TopicPartition partition, long committed, long end, boolean obsolete)
             throws Exception {
         String what =

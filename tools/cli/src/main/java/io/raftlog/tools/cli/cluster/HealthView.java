@@ -131,8 +131,8 @@ public record HealthView(
     }
 
     /**
-     * Whether any peer receives this node's heartbeats. Tests for an empty reason rather than for suspicion, because a
-     * node that has not sent its first heartbeat is not suspected either.
+     * Whether any peer receives this node's heartbeats. Such a peer reports an empty {@code reason} for the node. Being
+     * unsuspected is not enough, because a node is also unsuspected before its first heartbeat.
      */
     private static boolean sendsHeartbeats(ClusterDescription cluster, int nodeId) {
         return cluster.nodes().stream()

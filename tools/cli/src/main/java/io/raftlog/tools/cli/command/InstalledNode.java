@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 public record InstalledNode(@Nullable Path file, Map<String, String> environment) {
     private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
 
-    /** Returns the node of this machine's service, or of this container; empty if there is none. */
+    /**
+     * Returns the node that is configured as a service on this machine, or in this container; empty if there is none.
+     */
     static Optional<InstalledNode> find(Stdio stdio) {
         if (Files.exists(stdio.serviceConfiguration())) {
             return Optional.of(new InstalledNode(stdio.serviceConfiguration(), stdio.environment()));
@@ -48,8 +50,9 @@ public record InstalledNode(@Nullable Path file, Map<String, String> environment
 
     /**
      * Returns the addresses of this node and of the other founding nodes, so that commands work while this node is
-     * down. The others are assumed to have the same offset between their Raft and client ports as this node. If a
-     * guessed port belongs to another cluster, the check of the cluster id rejects the connection.
+     * down. Only the Raft ports of the other nodes are known, so their client ports are guessed from the distance
+     * between this node's two ports. If a guessed port belongs to another cluster, the check of the cluster id rejects
+     * the connection.
      */
     public ClientConfig clientConfig() {
         NodeConfig config = config();
@@ -70,7 +73,7 @@ public record InstalledNode(@Nullable Path file, Map<String, String> environment
                         "name the ports for Kafka clients:  -b HOST:PORT,.."));
     }
 
-    /** Returns the address at which this machine reaches a listener of its node. */
+    /** Returns the address that a client on this machine uses to connect to the given listen address. */
     public static NodeAddress connectable(NodeAddress listen) {
         return WILDCARDS.contains(listen.host()) ? new NodeAddress("127.0.0.1", listen.port()) : listen;
     }

@@ -14,7 +14,7 @@ import java.util.Map;
  * The process environment of a command: standard streams, environment variables and working directory.
  *
  * @param terminals the names of the streams ({@code in}, {@code out}, {@code err}) that are attached to a terminal
- * @param serviceConfiguration where the configuration of this machine's node is, if it has one
+ * @param serviceConfiguration the path of the node service's configuration file, which may not exist
  */
 public record Stdio(
         InputStream in,

@@ -197,7 +197,10 @@ public abstract class Subcommand implements Callable<Integer> {
         return stdio().directory().resolve(fromEnvironment.isBlank() ? ".raftlog/local" : fromEnvironment);
     }
 
-    /** Waits for a response. The timeout exceeds {@code --timeout}, so that the client's own error comes first. */
+    /**
+     * Waits for a response. The timeout exceeds {@code --timeout}, so that the client times out first and its error is
+     * reported.
+     */
     public final <T> T await(CompletableFuture<T> response) throws ExecutionException, InterruptedException {
         long millis = global().timeout.plusSeconds(5).toMillis();
         try {

@@ -46,7 +46,7 @@ final class Bundle {
 
     /** @param timeout the time for all parts together, from now */
     Bundle(Duration timeout) {
-        // SLF4J warns on standard error if several threads initialize it at once.
+        // Initialize SLF4J here, because it warns on standard error if several threads initialize it at once.
         LoggerFactory.getILoggerFactory();
         this.timeout = timeout;
         this.deadlineNanos = System.nanoTime() + timeout.toNanos();
@@ -72,7 +72,7 @@ final class Bundle {
         DaemonThreads.start("bundle-" + name, part);
     }
 
-    /** Returns a source that runs on its first call, and gives the same result or failure to all parts that use it. */
+    /** Memoizes a source: it runs on the first call, and all parts of the bundle get the same result or failure. */
     static <T> Callable<T> shared(Callable<T> source) {
         var once = new FutureTask<>(source);
         return () -> {

@@ -117,7 +117,10 @@ public final class DebugCommand {
             }
         }
 
-        /** Adds the nodes on this machine, and returns how to reach their cluster. */
+        /**
+         * Adds the diagnostics of this machine's nodes to the bundle, and returns a source of the client config for
+         * their cluster.
+         */
         private Callable<ClientConfig> addNodes(Bundle bundle) {
             Optional<InstalledNode> installed = config != null
                     ? Optional.of(new InstalledNode(stdio().directory().resolve(config), stdio().environment()))
@@ -197,8 +200,8 @@ public final class DebugCommand {
         }
 
         /**
-         * The timeout of one request or external program. It is shorter than the bundle's timeout, so that the step's
-         * own error is reported.
+         * The timeout of one request or external program. It is shorter than the bundle's timeout, so that the bundle
+         * reports the error of the request or program rather than a missed deadline.
          */
         private Duration stepTimeout() {
             return global().timeout.dividedBy(2);

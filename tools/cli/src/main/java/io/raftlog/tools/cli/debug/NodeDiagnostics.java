@@ -36,7 +36,10 @@ import java.util.stream.Collectors;
  * <p>Thread-safe.
  */
 final class NodeDiagnostics {
-    /** Only the end of a longer log is collected. A node rolls its own log before it reaches this size. */
+    /**
+     * The maximum number of bytes collected from the end of a log file. A node rolls its own log before it reaches this
+     * size.
+     */
     private static final int MAX_LOG_BYTES = 16 << 20;
 
     private static final int MAX_LISTED_FILES = 100_000;
@@ -104,7 +107,8 @@ final class NodeDiagnostics {
 
     private String halts() throws Exception {
         Path data = config.call().dataDirectory();
-        // HaltNotes treats an unreadable file as empty, which would look like a node that never halted.
+        // Check the access first. HaltNotes treats an unreadable file as empty, so the bundle would wrongly show that
+        // the node never halted.
         data.getFileSystem().provider().checkAccess(data, AccessMode.READ);
         return HaltNotes.in(data).stream().map(note -> note.message() + "\n").collect(Collectors.joining());
     }

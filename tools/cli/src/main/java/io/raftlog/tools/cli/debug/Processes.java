@@ -47,7 +47,10 @@ final class Processes {
         }
     }
 
-    /** Returns the kernel's view: memory, limits, and where each thread waits. It needs no help from the JVM. */
+    /**
+     * Returns what the kernel reports about the process: memory, limits, and where each thread waits. This works even
+     * if the JVM hangs.
+     */
     static String kernelState(long pid) throws IOException {
         Path process = PROC.resolve(Long.toString(pid));
         StringBuilder text = new StringBuilder();
@@ -86,7 +89,7 @@ final class Processes {
     }
 
     static boolean isJava(long pid) {
-        // After an upgrade of Java, the kernel appends " (deleted)" to the path.
+        // If a Java upgrade has replaced the running executable, the kernel appends " (deleted)" to its path.
         return ProcessHandle.of(pid)
                 .flatMap(process -> process.info().command())
                 .filter(command -> command.endsWith("/java") || command.endsWith("/java (deleted)"))

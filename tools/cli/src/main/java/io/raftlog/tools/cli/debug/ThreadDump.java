@@ -24,7 +24,7 @@ final class ThreadDump {
     /** The protocol version, the command and its three arguments, each terminated by a zero byte. */
     private static final String REQUEST = String.join("\0", "1", "threaddump", "-l", "", "") + "\0";
 
-    /** A response begins with a line that has the status. */
+    /** The status line with which a successful response begins. */
     private static final String SUCCESS = "0\n";
 
     private static final long POLL_INTERVAL_MS = 50;
@@ -41,7 +41,7 @@ final class ThreadDump {
         if (ProcessIdentity.of(pid).filter(ProcessIdentity::isPaused).isPresent()) {
             throw CommandFailure.failed("process " + pid + " is stopped by a signal");
         }
-        // SIGQUIT would kill any other program.
+        // Opening the attach socket takes a SIGQUIT, which would kill a process that is not a JVM.
         if (!Processes.isJava(pid)) {
             throw CommandFailure.failed("process " + pid + " is not a JVM");
         }
@@ -68,7 +68,7 @@ final class ThreadDump {
                 .orElse(String.valueOf(process.getFileName()));
     }
 
-    /** A JVM opens its socket if it receives SIGQUIT while the trigger file exists. */
+    /** Makes the JVM open its attach socket, by sending SIGQUIT while the trigger file exists. */
     private static void openSocket(long pid, Path trigger, Path socket, Duration timeout)
             throws IOException, InterruptedException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();

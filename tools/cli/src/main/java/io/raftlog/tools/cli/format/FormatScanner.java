@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Splits a format into literal bytes and verbs with their modifiers. */
+/** Splits a printf-like format string into literal bytes and verbs, such as {@code %k}, with their modifiers. */
 final class FormatScanner {
     /**
      * A literal or a verb of a format.

@@ -135,8 +135,8 @@ public final class ServerCommand {
         }
 
         /**
-         * The time since the machine's boot. Returns zero if unknown, so that a failure to resolve or bind an address
-         * counts as transient, as it does during a boot.
+         * The time since the machine's boot. Shortly after a boot, a failure to resolve or bind an address counts as
+         * transient. An unknown uptime is returned as zero, and so is treated like a recent boot.
          */
         private static Duration uptime() {
             try {
@@ -163,7 +163,8 @@ public final class ServerCommand {
                 throw CommandFailure.usage(
                         "there is no log level \"" + level + "\"", "set -Draftlog.log.level to one of " + LOG_LEVELS);
             }
-            // gRPC logs through java.util.logging, which would write to standard error without escaping or rate limit.
+            // Route java.util.logging to SLF4J. Otherwise gRPC would log to standard error without escaping or rate
+            // limit.
             SLF4JBridgeHandler.removeHandlersForRootLogger();
             SLF4JBridgeHandler.install();
             if (System.getProperty(LOG_DIRECTORY) == null) {

@@ -191,7 +191,7 @@ public final class SetupCommand extends Subcommand {
     private static boolean isLocal(String name) throws IOException {
         try {
             for (InetAddress address : InetAddress.getAllByName(name)) {
-                // A machine's own host name often resolves to a loopback address.
+                // A loopback address counts as this machine, because a machine's own host name often resolves to one.
                 if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
                     return true;
                 }

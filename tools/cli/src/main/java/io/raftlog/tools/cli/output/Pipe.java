@@ -5,8 +5,8 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a broken pipe without writing to it. Without this, a command that waits for new records would notice the
- * broken pipe only when it prints the next record, which may never arrive.
+ * Detects a broken pipe without writing to it. Otherwise a command that waits for new records would notice the broken
+ * pipe only when it prints the next record, which may never arrive.
  *
  * <p>Uses {@code poll(2)} through an internal class of the JDK, whose package the launcher opens ({@code --add-opens}).
  * If the package is not open, a broken pipe is only noticed when writing.

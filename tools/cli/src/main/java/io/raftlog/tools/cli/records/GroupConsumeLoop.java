@@ -63,7 +63,8 @@ record GroupConsumeLoop(String group, Topic topic, LogPosition from, boolean exi
 
     private static void awaitLeave(CountDownLatch left) {
         try {
-            // If leaving takes longer, the session timeout removes the member.
+            // If leaving the group times out, exit anyway. The coordinator removes the member after its session
+            // timeout.
             var unused = left.await(LEAVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

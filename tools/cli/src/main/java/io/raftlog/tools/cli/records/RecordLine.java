@@ -17,7 +17,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a line that {@code consume -o jsonl} printed ({@link RecordPrinter.Envelope}) back into the original record.
+ * Parses an output line of {@code consume -o jsonl} ({@link RecordPrinter.Envelope}) back into the original record.
  * Null keys and values are distinguished from empty ones. Only the value field is required, so lines can also be
  * written by hand. Unknown fields are rejected rather than dropped.
  */
@@ -134,8 +134,8 @@ final class RecordLine {
         }
         try {
             long millis = Instant.parse(text(timestamp, "timestamp")).toEpochMilli();
-            // Kafka's clients can store timestamps before 1970, which the SDK does not write. In a copied record such a
-            // timestamp becomes NO_TIMESTAMP, so that the copy does not fail.
+            // Kafka's clients can store timestamps before 1970, but the SDK cannot. A line with an offset is a copy of
+            // a consumed record: replace such a timestamp with NO_TIMESTAMP, so that the copy does not fail.
             return record.has("offset") ? Math.max(RecordBatch.NO_TIMESTAMP, millis) : millis;
         } catch (DateTimeException | ArithmeticException e) {
             throw new IllegalArgumentException("has an invalid timestamp; write it as 2030-01-31T12:00:00Z", e);

@@ -49,7 +49,7 @@ record FutureRecord(int partition, long offset, String timestamp) {
                         .ifPresent(found::add);
             }
         } catch (RaftlogException leaderUnavailable) {
-            // The topic description already reports the unavailable leader.
+            // Ignore the failure, because the topic description already reports the unavailable leader.
             return List.of();
         }
         return found;

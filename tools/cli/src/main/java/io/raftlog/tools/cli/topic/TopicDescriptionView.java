@@ -33,7 +33,7 @@ record TopicDescriptionView(
         @Nullable Long sizeBytes,
         List<Partition> partitions,
         List<FutureRecord> futureRecords) {
-    /** The time without contact to the leader after which a follower is reported as lagging. */
+    /** A follower is reported as lagging if it has had no contact with the leader for longer than this. */
     private static final Duration MAX_SILENCE = Duration.ofSeconds(4);
 
     private static final long MAX_LAG_ENTRIES = 100;
