@@ -134,7 +134,7 @@ final class AddressCheck {
 
     /** Connects to a client or Kafka port as a client does. Returns empty if the port's node responds. */
     static Optional<Fault> probe(NodePort port, String clusterId) {
-        // Resolve the name here, because gRPC logs a stack trace for each lookup that fails.
+        // Resolve the host name before gRPC does, because gRPC logs a stack trace for each lookup that fails.
         var address =
                 new InetSocketAddress(port.address().host(), port.address().port());
         if (address.isUnresolved()) {

@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides which advertised addresses this node probes, and turns the results and the pings of other nodes into notices.
+ * Decides which advertised addresses this node probes, and derives notices for the operator from the probe results and
+ * from the pings that other nodes send.
  *
  * <p>A failed probe of another node counts only if that node has sent a ping since the previous failed probe. So a node
  * that is down or restarting causes no notice.
@@ -27,7 +28,10 @@ import java.util.stream.Stream;
  * <p>This class performs no I/O and reads no clock. Thread-safe.
  */
 final class AddressFindings {
-    /** The number of failed probes without a ping after which a node counts as stopped. */
+    /**
+     * A node counts as stopped, rather than misconfigured, once this many probes of its port have failed since its last
+     * ping.
+     */
     private static final int MAX_PROBES_WITHOUT_PING = 5;
 
     /**
@@ -47,7 +51,10 @@ final class AddressFindings {
         UNREACHABLE(2),
         /** Another node responds at the address. */
         WRONG_NODE(2),
-        /** No valid response arrived in time. Overload can cause a timeout, so more confirmations are required. */
+        /**
+         * No valid response arrived in time. Overload can cause a timeout, so more probes must fail before this cause
+         * is reported.
+         */
         NO_RESPONSE(5);
 
         /** How many further probes must fail with the same cause before the fault is reported. */
@@ -100,7 +107,7 @@ final class AddressFindings {
     /** The Raft ports of the other nodes, by node id. */
     private final Map<Integer, NodePort> members = new TreeMap<>();
 
-    /** The last ping of each other node. */
+    /** What each other node reported about itself in its last ping, by node id. */
     private final Map<Integer, Report> peers = new TreeMap<>();
 
     private final Map<NodePort, Failure> failures = new LinkedHashMap<>();
@@ -108,8 +115,9 @@ final class AddressFindings {
     /**
      * @param raft this node's Raft port
      * @param own this node's other ports
-     * @param listen the bind addresses of the own ports that this node must probe: the Raft port, and each port with a
-     *     configured or derived advertised address. A port that simply advertises its bind address needs no probe
+     * @param listen the bind address of each of this node's ports that must be probed: the Raft port, and each port
+     *     with a configured or derived advertised address. A port that simply advertises its bind address needs no
+     *     probe
      */
     AddressFindings(
             NodePort raft, long incarnation, List<NodePort> own, Map<NodePort, NodeAddress> listen, PeerRoutes routes) {
@@ -160,7 +168,10 @@ final class AddressFindings {
                 .findFirst();
     }
 
-    /** Returns the content of this node's pings. */
+    /**
+     * Returns what this node tells the others in its pings: its incarnation, its ports, and which of these ports failed
+     * its own probes.
+     */
     synchronized Report report() {
         return new Report(
                 incarnation, own, own.stream().filter(failures::containsKey).collect(Collectors.toSet()));
@@ -181,9 +192,9 @@ final class AddressFindings {
         });
     }
 
-    /** @param result empty if the port's node has responded */
+    /** @param result why the probe failed; empty if the port's node has responded */
     synchronized void onProbe(NodePort port, Optional<Fault> result) {
-        // The port may have been replaced while it was probed.
+        // Also forget a port that is not advertised anymore: a node's address may have changed during the probe.
         if (result.isEmpty() || !(raftPorts().contains(port) || clientPorts().contains(port))) {
             failures.remove(port);
             return;
@@ -202,7 +213,10 @@ final class AddressFindings {
         return clientPorts().stream().anyMatch(failures::containsKey);
     }
 
-    /** @param admitted whether the cluster has accepted this node; until then, most nodes may still be down */
+    /**
+     * @param admitted whether the cluster has accepted this node. Until then, failed ports of other nodes are not
+     *     reported, because most nodes may still be down
+     */
     synchronized List<StatusNotice> notices(boolean admitted) {
         List<StatusNotice> notices = new ArrayList<>();
         failures.forEach((port, failure) -> {
@@ -228,8 +242,9 @@ final class AddressFindings {
     }
 
     /**
-     * If a port has the same host as its node's Raft port, it is in the nodes' shared network and must be reachable.
-     * Any other address may work only for clients: a container often cannot reach its own published port.
+     * Rates a failed probe of a port. If the port has the same host as its node's Raft port, it is in the nodes' shared
+     * network, so being unreachable is a problem. Any other unreachable address gets only a warning, because it may
+     * still work for clients. For example, a container often cannot reach its own published port.
      */
     private Severity severity(NodePort port, Fault fault) {
         boolean inSharedNetwork = !port.address().isLoopback()

@@ -14,15 +14,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs when a notice in a node's status begins and ends; this logger also writes to standard error. Notices are
- * deduplicated by error code and subject, not by message, because messages contain numbers that keep changing.
+ * Logs when a notice appears in a node's status, and when it disappears. These lines also go to standard error. Notices
+ * are deduplicated by error code and subject, not by message, because messages contain numbers that keep changing.
  *
  * <p>Confined to one thread.
  */
 final class NoticeLog {
     private static final Logger LOG = LoggerFactory.getLogger(LogLevels.NOTICE_LOGGER);
 
-    /** A change is logged only if two consecutive polls see it, so that a short-lived notice is not logged. */
+    /**
+     * How often the notices are polled. A change is logged only if two consecutive polls see it, so that a short-lived
+     * notice is not logged.
+     */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private record Key(ErrorCode code, String subject) {}

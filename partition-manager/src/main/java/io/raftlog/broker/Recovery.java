@@ -57,9 +57,10 @@ record Recovery(
     }
 
     /**
-     * Must be called when the node is registered, before it serves clients. Blocks for up to two seconds. Registration
-     * alone is not enough, because the nodes that a recovery has excluded can still form a quorum among themselves.
-     * This call is the last chance to fence such a node before it serves clients.
+     * Asks the other nodes whether a recovery has excluded this node. Must be called after the node has registered, and
+     * before it serves clients. Blocks for up to two seconds. A successful registration does not rule that out, because
+     * the nodes that a recovery has excluded can still form a quorum among themselves. This call is the last chance to
+     * fence such a node before it serves clients.
      */
     void registered() {
         check.callAll();

@@ -349,7 +349,8 @@ record Serving(
      */
     private static TransactionCommands startTransactionTasks(
             NodeContext node, Storage storage, Consensus consensus, HostedGroups coordinator, Recovery recovery) {
-        // Use cluster time, so that one node's clock jump cannot expire all transactions.
+        // Use the cluster time (the median of the nodes' clocks), so that one node's clock jump cannot expire all
+        // transactions.
         InstantSource clock = node.clock();
         TransactionCommands commands = new TransactionCommands(
                 consensus.metadata(),

@@ -20,7 +20,7 @@ final class BatchConfigs {
 
     private BatchConfigs() {}
 
-    /** Adds these settings to {@code definitions}, and returns it. */
+    /** Adds the definitions of this class's settings to {@code definitions}, and returns that same object. */
     static ConfigDef define(ConfigDef definitions) {
         definitions
                 .define(

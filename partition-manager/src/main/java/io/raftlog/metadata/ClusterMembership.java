@@ -66,7 +66,10 @@ public record ClusterMembership(
         return departed.getOrDefault(partition, Collections.emptySortedSet()).contains(nodeId);
     }
 
-    /** Returns the node's replicas that have not reported any entries yet. Only these may be opened empty. */
+    /**
+     * Returns the replicas that the node has not yet reported as holding Raft entries. Any other replica that is found
+     * empty has lost its data.
+     */
     public Set<PartitionId> blankOn(int nodeId) {
         return blank.entrySet().stream()
                 .filter(replicas -> replicas.getValue().contains(nodeId))
@@ -136,8 +139,9 @@ public record ClusterMembership(
         }
 
         /**
-         * Records a partition's new replica set. Removes the given nodes from the partition's {@code departed} set, and
-         * all other nodes from its {@code blank} set.
+         * Updates the membership for a partition's new replica set, {@code nodeIds}. These nodes must keep their
+         * replicas, so they are removed from {@code departed}. All other nodes have no new replica to open, so they are
+         * removed from {@code blank}.
          */
         void keepReplicas(PartitionId partition, List<Integer> nodeIds) {
             nodeIds.forEach(nodeId -> forget(departed, partition, nodeId));

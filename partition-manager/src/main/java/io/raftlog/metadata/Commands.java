@@ -53,8 +53,8 @@ public final class Commands {
             case CHANGE_TRANSACTIONS -> TRANSACTIONS_LEVEL;
             case ALTER_GROUP_CONFIGS -> GROUP_CONFIGS_LEVEL;
             case MEMBERSHIP -> command.getMembership().hasRecover() ? RECOVERY_LEVEL : 1;
-            // The level is raised one step at a time, except in a new cluster without nodes, which may start at any
-            // level.
+            // The level is raised one step at a time, so the cluster must be at the preceding level. The exception is a
+            // new cluster without nodes, which may start at any level.
             case RAISE_LEVEL ->
                 command.getRaiseLevel().getAbleNodesCount() == 0
                         ? 1
@@ -96,7 +96,7 @@ public final class Commands {
                 .build();
     }
 
-    /** Adds the creator to a command from {@link #createTopic}. */
+    /** Returns a copy of a {@link #createTopic} command that also identifies the client that creates the topic. */
     public static Command createdBy(TopicCreator creator, Command createTopic) {
         return createTopic.toBuilder()
                 .setCreateTopic(createTopic.getCreateTopic().toBuilder().setCreator(creator.toLong()))

@@ -47,8 +47,8 @@ public final class ForwardedCommands {
         return command.hasBarrier()
                 || command.hasRegisterNode()
                 || command.getMembership().hasReplaceMetadataReplica()
-                // Several of a new cluster's first nodes may try to raise its cluster level. Only the first attempt has
-                // an effect.
+                // A new cluster's level is raised before any node has registered. Several founding nodes may try; only
+                // the first attempt has an effect.
                 || (command.hasRaiseLevel() && command.getRaiseLevel().getAbleNodesCount() == 0);
     }
 
@@ -67,14 +67,15 @@ public final class ForwardedCommands {
                         || change.getReplaceMetadataReplica().getNodeId() == nodeId,
                 "a node can replace only its own replica");
         // Only a node that takes over the metadata group appends a command with metadata_lost, and it never forwards
-        // that command. Refuse it, because it would fence every transactional producer, even if its plan is rejected.
+        // that command. So refuse a forwarded one here. Applying it would fence every transactional producer, even if
+        // its recovery plan is rejected.
         require(!change.getRecover().getMetadataLost(), "the metadata group has its majority");
     }
 
     private static void validate(ChangeTransactions command) {
         require(command.getChangesCount() <= MAX_TRANSACTION_CHANGES, "the command has too many changes");
         for (TransactionChange change : command.getChangesList()) {
-            // No partition accepts the markers of a negative producer id, so its transactions could never end.
+            // A transaction with a negative producer id could never end, because no partition would accept its markers.
             require(change.getBegin().getNewProducerId() >= 0, "a producer id is negative");
         }
     }

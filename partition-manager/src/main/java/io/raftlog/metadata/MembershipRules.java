@@ -52,7 +52,8 @@ final class MembershipRules {
     }
 
     private Decision moveReplicas(List<Move> requested) {
-        // Each move copies the immutable membership. Refusing duplicates limits a request to one copy per partition.
+        // Refuse a partition that is named twice, to bound the cost of a request: applying each move copies the whole
+        // immutable membership object.
         Set<PartitionId> moved = new HashSet<>();
         for (Move move : requested) {
             PartitionId partition = PartitionIds.fromProto(move.getPartition());
@@ -267,7 +268,7 @@ final class MembershipRules {
         draft.change(it -> it.setState(nodeId, state));
         for (Reassignment inProgress : membership.reassignments().values()) {
             if (inProgress.isRebuild() && inProgress.incoming() == nodeId) {
-                // Drop the rebuild on this node, because the replica will move to another node.
+                // Drop the rebuild on the node that is leaving, because the replica will move to another node.
                 moves.end(inProgress.partition());
             } else if (inProgress.incoming() == nodeId && inProgress.phase() != Reassignment.Phase.REVERTING) {
                 moves.cancel(inProgress);
@@ -296,8 +297,8 @@ final class MembershipRules {
     private Decision replaceMetadataReplica(DirectoryOfNode directory) {
         RegisteredNode node = draft.nodes().get(directory.getNodeId());
         if (node == null || !node.directoryId().equals(ByteStrings.uuid(directory.getDirectoryId()))) {
-            // The new directory is not registered yet. The node's metadata replica will be marked as lost when the node
-            // registers that directory.
+            // The node has not registered its new data directory yet, so there is nothing to do. The node's metadata
+            // replica will be marked as lost when the node registers that directory.
             return draft.done();
         }
         new RegistrationRules(draft).markMetadataLost(node);

@@ -179,7 +179,10 @@ final class MetadataDraft {
         return first;
     }
 
-    /** Skips the producer ids and the versions that may have been used by lost entries of the metadata group. */
+    /**
+     * Advances the next producer id and the metadata version by a large gap. Entries of the metadata group that were
+     * lost with its majority may have used the values in that gap.
+     */
     void skipLostEntries() {
         nextProducerId = RecoveryRules.firstProducerIdSinceRecovery(before) + RecoveryRules.GAP;
         version += RecoveryRules.GAP;

@@ -23,7 +23,10 @@ public final class MetadataReplay {
 
     private MetadataReplay() {}
 
-    /** Replays the log on a copy of the snapshot, and returns the image for a {@link NodeSurvey}. */
+    /**
+     * Replays the log on a copy of the snapshot, and returns the resulting metadata image, encoded for a
+     * {@link NodeSurvey}.
+     */
     public static ByteString replay(MetadataSnapshotFile file, RaftLog log) throws IOException {
         Optional<MetadataSnapshot> snapshot = file.read();
         MetadataState state = snapshot.map(MetadataState::new).orElseGet(MetadataState::new);
@@ -39,7 +42,10 @@ public final class MetadataReplay {
                 new MetadataSnapshot(new EntryPosition(0, 0), image, GroupLogImage.EMPTY)));
     }
 
-    /** Returns the metadata in a survey; the empty image if the node has no metadata replica. */
+    /**
+     * Decodes the metadata that a node has reported for a recovery. Returns the empty image if that node has no
+     * metadata replica.
+     */
     public static MetadataImage imageOf(NodeSurvey survey) {
         return survey.getImage().isEmpty()
                 ? MetadataImage.EMPTY

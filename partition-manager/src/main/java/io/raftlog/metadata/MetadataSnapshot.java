@@ -11,7 +11,7 @@ import java.util.Map;
  * <p>Immutable.
  *
  * @param applied the last entry that it includes
- * @param transactionSenders see {@link TransactionSenders}
+ * @param transactionSenders the state with which {@link TransactionSenders} deduplicates transaction commands
  */
 record MetadataSnapshot(
         EntryPosition applied,

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The latest snapshot of the metadata on this node: the file {@code snapshot} in its own directory.
+ * The latest snapshot of the metadata on this node: the file {@code snapshot} in a directory reserved for it.
  *
  * <p>Writes must not be concurrent.
  */

@@ -5,14 +5,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * An ongoing change of a partition's replicas. If several replicas move, they do so one at a time.
+ * An ongoing change of a partition's replicas. If several replicas move, they do so one at a time. Below are the phases
+ * of each kind of change. {@code incoming} is the node that gains a replica, and {@code outgoing} is the node that
+ * loses one.
  *
  * <pre>
  * a move, from outgoing to incoming:      QUEUED → ADDING → done, or again for the next replica
  * a cancelled move:                       ADDING → REVERTING → ended
- * a rebuild, where both are the same:     REMOVING → WIPING → QUEUED → ADDING → done
+ * a rebuild, incoming = outgoing:         REMOVING → WIPING → QUEUED → ADDING → done
  * an additional replica, no outgoing:     QUEUED → ADDING → done
- * a recovery, where both are absent:      RECOVERING, RECREATING or SHRINKING → done
+ * a recovery, no incoming or outgoing:    RECOVERING, RECREATING or SHRINKING → done
  * </pre>
  *
  * <p>The group's leader executes ADDING, REVERTING and REMOVING, and reports each when it is committed in the group.
@@ -90,7 +92,7 @@ public record Reassignment(
                 : RebalancePlan.exchanged(replicas, outgoing, incoming);
     }
 
-    /** Whether a replica is rebuilt on its own node. */
+    /** Whether this reassignment rebuilds a replica on the same node, instead of moving it to another node. */
     public boolean isRebuild() {
         return incoming == outgoing && !isRecovery();
     }

@@ -34,7 +34,8 @@ final class RebalancePlan {
     /**
      * @param nodes the nodes that may get replicas
      * @param capacity how many replicas a node can hold, by its id
-     * @param placed the nodes of each partition after the reassignments in progress; the order breaks ties
+     * @param placed the nodes that each partition will have once the reassignments in progress are complete. The map's
+     *     order breaks ties between partitions
      */
     RebalancePlan(NavigableSet<Integer> nodes, IntUnaryOperator capacity, Map<PartitionId, List<Integer>> placed) {
         this.nodes = nodes;

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * that has a quorum keeps all its entries. In any other group, the most up-to-date replica (Raft §5.4.1) becomes the
  * only voter.
  *
- * <p>Immutable. A pure function of the surveys.
+ * <p>Immutable. A pure function of the surveys, in which the surviving nodes report the state of their replicas.
  */
 public final class RecoveryPlan {
 
@@ -51,9 +51,9 @@ public final class RecoveryPlan {
             Comparator.comparingLong(ReplicaSurvey::getLastTerm).thenComparingLong(ReplicaSurvey::getLastIndex);
 
     /**
-     * A partition that continues without a quorum.
+     * A partition that has lost its majority, and continues from the replica of a single node.
      *
-     * @param winner the node whose replica is kept, or that gets an empty one
+     * @param winner the node whose replica is kept. If no usable replica is left, this node gets an empty replica
      * @param highWatermark acknowledged records at or above this offset may be lost. That includes offsets below
      *     {@code endOffset}, because a later leader may have overwritten the winner's uncommitted entries (Raft §5.3)
      * @param endOffset the offset after the last record that is kept
@@ -149,8 +149,9 @@ public final class RecoveryPlan {
                 highest = Math.max(highest, replica.getTerm());
             }
         }
-        // An earlier, interrupted recovery may have prepared a generation, and its winner may come back with that
-        // generation. The new generation must be at least as high, or that node would fence the survivors.
+        // An earlier, interrupted recovery may have prepared a generation, and its winner (the node whose metadata it
+        // kept) may come back with that generation. The new generation must be at least as high, or that node would
+        // fence the survivors.
         long prepared = survivors.values().stream()
                 .mapToLong(NodeSurvey::getPreparedGeneration)
                 .max()
@@ -212,8 +213,8 @@ public final class RecoveryPlan {
                         voters,
                         inProgress.map(step -> List.of(step.incoming())).orElse(List.of()))
                 .anyMatch(nodeIds -> !Collections.disjoint(nodeIds, lost));
-        // If metadata entries are lost, the assignment may miss replica moves. The group's Raft configuration then
-        // overrides the assignment.
+        // If metadata entries are lost, the assignment may not reflect the latest replica moves. The group's Raft
+        // configuration then overrides the assignment.
         boolean mayHaveMoved = metadataLost
                 && (inProgress.isPresent()
                         || !Set.copyOf(voters).equals(Set.copyOf(assigned))
@@ -239,7 +240,7 @@ public final class RecoveryPlan {
                 newest.map(replica -> replica.getValue().getHighWatermark()).orElse(0L),
                 newest.map(replica -> replica.getValue().getEndOffset()).orElse(0L),
                 newest.isEmpty()));
-        // A damaged replica may hold records that the winner lacks.
+        // Keep the files of quarantined replicas as abandoned, because they may hold records that the winner lacks.
         remaining(id, ReplicaSurvey::getQuarantined)
                 .keySet()
                 .forEach(node -> abandoned.add(Commands.replica(id, node)));
@@ -247,8 +248,8 @@ public final class RecoveryPlan {
 
     private void addStep(PartitionId id, List<Integer> target, Phase phase) {
         remaining(id, ReplicaSurvey::getClosed).keySet().forEach(nodeId -> closed.put(nodeId, image.nameOf(id)));
-        // Besides the nodes that hold a replica, include assigned nodes and the targets of moves. They may open a
-        // replica after the survey.
+        // Find the nodes whose replica becomes obsolete. Assigned nodes and the target of a move count even if they
+        // have reported no replica, because they may open one after the survey.
         SortedSet<Integer> obsolete = new TreeSet<>(held(id).keySet());
         image.topic(id.topicId())
                 .ifPresent(topic ->
@@ -300,7 +301,8 @@ public final class RecoveryPlan {
     /**
      * Returns a refusal if the plan must not be applied or shown.
      *
-     * @param shownId the {@link #id} of the plan that the operator has seen; may be empty unless {@code apply} is set
+     * @param shownId the {@link #id} of the plan that the operator has seen; the plan is refused if its id differs. An
+     *     empty string skips this check, unless {@code apply} is set
      */
     public Optional<Refusal> refusal(String shownId, boolean apply) {
         SortedSet<Integer> reachable = new TreeSet<>(reached);

@@ -20,7 +20,10 @@ import java.util.stream.Collectors;
  */
 public final class RecoveryRules {
 
-    /** How many producer ids and metadata versions a recovery of the metadata skips. No cluster uses that many. */
+    /**
+     * How many producer ids and metadata versions are skipped after the metadata group has lost entries. The lost
+     * entries cannot have used that many, so none is used twice.
+     */
     static final long GAP = 1L << 40;
 
     private final MetadataDraft draft;
@@ -41,8 +44,9 @@ public final class RecoveryRules {
         List<Reassignment> steps = steps(command);
         boolean applicable = command.getVersion() == draft.before().version() && isConsistent(command, steps);
         if (command.getMetadataLost()) {
-            // Skip the ids and versions of lost entries even if the plan is rejected, because the metadata group has
-            // already been taken over.
+            // Advance past the ids and versions that lost entries may have used, so that none is used twice. Do so even
+            // if the plan is rejected: the survivors have already taken over the metadata group, so the entries are
+            // gone.
             draft.skipLostEntries();
         } else if (!applicable) {
             return draft.refused(new Refusal(

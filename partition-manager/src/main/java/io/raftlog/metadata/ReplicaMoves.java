@@ -28,7 +28,10 @@ final class ReplicaMoves {
         this.draft = draft;
     }
 
-    /** A plan that includes the effect of all reassignments in progress. */
+    /**
+     * Returns a plan that starts from the placement that the replicas will have once all reassignments in progress have
+     * completed.
+     */
     RebalancePlan plan() {
         Map<PartitionId, List<Integer>> placed = new LinkedHashMap<>(draft.replicas());
         draft.membership().reassignments().values().forEach(it -> placed.put(it.partition(), it.target()));
@@ -72,13 +75,13 @@ final class ReplicaMoves {
         }
     }
 
-    /** Rebuilds a replica on its own node. */
+    /** Starts to rebuild a replica in place, as a reassignment from its node to the same node. */
     void rebuild(PartitionId partition, int nodeId) {
         List<Integer> target = draft.replicas().getOrDefault(partition, List.of());
         reassign(new Reassignment(partition, target, nodeId, nodeId, Reassignment.Phase.REMOVING));
     }
 
-    /** Starts a reassignment, or sets its phase. */
+    /** Stores the partition's reassignment: a new one, or the current one with a changed phase. */
     void reassign(Reassignment changed) {
         draft.change(it -> it.reassign(changed));
     }
@@ -134,8 +137,8 @@ final class ReplicaMoves {
                 if (topic.partitions().get(number).replicas().size() < topic.replicationFactor()
                         && draft.membership().reassignment(partition).isEmpty()) {
                     plan = plan == null ? plan() : plan;
-                    // Skip nodes that have not yet deleted their obsolete replica, because its log may conflict with
-                    // the recovered log.
+                    // Skip nodes that have not yet deleted their obsolete replica, because that replica's log may
+                    // conflict with the recovered log.
                     plan.withOneMore(partition, nodeId -> !draft.membership().hasLeft(partition, nodeId))
                             .ifPresent(target -> reassign(new Reassignment(
                                     partition,

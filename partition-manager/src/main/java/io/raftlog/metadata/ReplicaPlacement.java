@@ -27,7 +27,8 @@ final class ReplicaPlacement {
         private final String limit;
         private int replicas;
         private int leaderships;
-        // Among nodes with equal load, the one chosen least recently comes first.
+        // Counter values from when the node was last chosen for a replica, and as a leader. Among nodes with equal
+        // load, the one chosen least recently comes first.
         private int chosenAt;
         private int ledAt;
 

@@ -20,8 +20,8 @@ public record TimestampLimits(long beforeMaxMs, long afterMaxMs) {
     /**
      * Returns a refusal if the timestamp is outside the limits.
      *
-     * @param earliestMs the lower bound of the current time
-     * @param latestMs the upper bound of the current time
+     * @param earliestMs the earliest estimate of the current time, against which old timestamps are checked
+     * @param latestMs the latest estimate of the current time, against which future timestamps are checked
      */
     public Optional<Refusal> check(String topic, long timestamp, long earliestMs, long latestMs) {
         if (timestamp - latestMs > afterMaxMs) {

@@ -21,7 +21,7 @@ final class TransactionSenders {
         this.last = new LinkedHashMap<>(last);
     }
 
-    /** Records the command, and returns whether its number is the sender's highest so far. */
+    /** Records the command, and returns whether its sequence number is the sender's highest so far. */
     boolean isNew(ChangeTransactions command) {
         long before = last.getOrDefault(command.getSender(), 0L);
         last.remove(command.getSender());
@@ -32,7 +32,10 @@ final class TransactionSenders {
         return command.getNumber() > before;
     }
 
-    /** Returns a copy of the sequence numbers in eviction order. A snapshot must preserve this order. */
+    /**
+     * Returns a copy of each sender's highest sequence number, with the least recently used sender first. A snapshot
+     * must preserve this order, because it decides which sender is evicted next.
+     */
     Map<Long, Long> all() {
         return new LinkedHashMap<>(last);
     }

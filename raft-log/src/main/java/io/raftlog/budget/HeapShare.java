@@ -12,8 +12,8 @@ import java.util.Locale;
  */
 public enum HeapShare {
     /**
-     * Heap that is kept free for the garbage collector. The three shares declared below are used only briefly, so they
-     * usually add to this headroom.
+     * Heap that is kept free for the garbage collector. The next three shares are occupied only briefly, so most of the
+     * time their heap is free too.
      */
     HEADROOM(1, 15),
     /**
@@ -30,7 +30,7 @@ public enum HeapShare {
      * maximum size, one uncompressed block, and the rewritten batch.
      */
     BULK_THREADS(48, 5),
-    /** Libraries, metrics, the ids of deleted topics, and the Raft log of the metadata. */
+    /** The heap for libraries, metrics, the ids of deleted topics, and the Raft log of the metadata. */
     BASE(20, 1),
 
     REQUESTS(32, 8),
@@ -50,12 +50,12 @@ public enum HeapShare {
     UNREPLICATED(8, 2),
     /** The commands that this node has proposed to the metadata group. */
     PROPOSALS(3, 0.5),
-    /** The key table of compaction. */
+    /** The table in which compaction maps each key to its latest offset. */
     COMPACTION(4, 1),
 
-    /** The objects of replicas, and the entries of their Raft logs. */
+    /** The heap for the Java objects of replicas, and for the entries of their Raft logs. */
     REPLICAS(63, 13),
-    /** The objects of segments, and their offset and time indexes. */
+    /** The heap for the Java objects of log segments, and for their offset and time indexes. */
     SEGMENTS(4, 3),
     /** The indexes of aborted transactions. */
     ABORTED_TRANSACTIONS(4, 1.5),
@@ -64,7 +64,7 @@ public enum HeapShare {
     GROUPS(22, 7),
     /** Committed offsets. */
     OFFSETS(16, 10),
-    /** Transactional ids, and the partitions of open transactions. */
+    /** The heap for transactional ids, and for the partition lists of open transactions. */
     TRANSACTIONS(6, 4),
     /** The settings of topics and groups. */
     CONFIGS(2, 0.5),

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Callbacks run outside the lock, on any thread, and must not block.
  */
 public final class MemoryPool {
-    /** The largest lease that may always use the reserve, in bytes. */
+    /** The size in bytes up to which a lease may use the pool's reserve, no matter how much its owner holds. */
     public static final int SMALL_BYTES = 64 << 10;
 
     private static final long CHECK_INTERVAL_MS = 250;
@@ -78,8 +78,8 @@ public final class MemoryPool {
     private long evictions;
     private long refusals;
     /**
-     * How many more checks for stalled leases will run once no lease is waiting. A check is scheduled whenever this is
-     * positive.
+     * A countdown of the periodic checks for stalled leases. The checks run while it is positive. A check decrements it
+     * only if no lease is waiting.
      */
     private int remainingChecks;
 
@@ -204,7 +204,7 @@ public final class MemoryPool {
         }
 
         /**
-         * Grows the lease by {@code more} bytes or not at all, without waiting. While the usage is at most
+         * Grows the lease by {@code more} bytes or not at all, without waiting. While the pool's usage is at most
          * {@link MemoryPool#maxStalledBytes}, any amount is granted, so that no request starves.
          */
         public boolean tryAcquire(long more) {
@@ -245,7 +245,10 @@ public final class MemoryPool {
             transferred.addAndGet(transferredBytes);
         }
 
-        /** Exempts the lease from eviction, for as long as closing the connection would not free the memory. */
+        /**
+         * Exempts the lease from eviction until {@link #unpin}. Use it while closing the connection would not free the
+         * memory.
+         */
         public void pin() {
             pinned = true;
         }
@@ -312,7 +315,8 @@ public final class MemoryPool {
         }
 
         /**
-         * @param isNext whether this lease is next in line. Any other lease fits only if it may use the pool's reserve
+         * @param isNext whether this lease is next in line for memory. If it is not, it fits only if it may use the
+         *     pool's reserve (the last eighth of the capacity), because it is small or its owner holds little
          */
         private boolean fits(long size, boolean isNext) {
             long pooled = pooledBytes() + size - bytes;
@@ -352,7 +356,10 @@ public final class MemoryPool {
         return result;
     }
 
-    /** The bytes that count against the capacity. */
+    /**
+     * The bytes that count against the capacity: those of all leases except the overdraft, the one lease that may
+     * exceed it.
+     */
     private long pooledBytes() {
         return usedBytes - (overdraft == null ? 0 : overdraft.bytes);
     }
@@ -421,8 +428,8 @@ public final class MemoryPool {
     }
 
     /**
-     * Starts or extends the checks for stalled leases. The checks continue for a while even if no lease waits. A caller
-     * that was refused by {@link Lease#tryAcquire} then finds free memory when it retries.
+     * Starts or extends the periodic checks that evict stalled leases. The checks continue for a while even if no lease
+     * waits, so that a caller that was refused by {@link Lease#tryAcquire} finds free memory when it retries.
      */
     private void startChecks() {
         if (remainingChecks == 0) {

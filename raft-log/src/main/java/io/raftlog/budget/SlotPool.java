@@ -30,12 +30,15 @@ public final class SlotPool {
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * The grace period in which a new slot may wait for its first request without counting as idle. A flood of unused
-     * slots shortens it.
+     * The grace period in which a new slot may wait for its first request without counting as idle. The period ends
+     * early if an eighth of the pool fills with newer slots that are also unused.
      */
     private static final long FIRST_REQUEST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The owner of the memory of all connections that have never completed a request. */
+    /**
+     * The common owner, in the memory pool, of all connections that have never completed a request. Together they get
+     * only one owner's fair share of memory.
+     */
     private static final Object NEVER_USED = new Object();
 
     /** A snapshot for metrics. {@code evicted} and {@code refused} are totals since the start. */
@@ -89,9 +92,9 @@ public final class SlotPool {
         }
 
         /**
-         * The owner of this connection's leases in a {@link MemoryPool}. The owner is the connection's address once it
-         * has completed a request. Until then, connections have one common owner, so a flood of unused connections gets
-         * only one fair share, even from many addresses.
+         * The owner of this connection's leases in a {@link MemoryPool}. Once the connection has completed a request,
+         * the owner is its address. All connections that have not completed one share a single owner, so a flood of
+         * unused connections gets only one fair share, even from many addresses.
          */
         public Object owner() {
             return used ? address : NEVER_USED;
@@ -120,9 +123,9 @@ public final class SlotPool {
         }
 
         /**
-         * An unused slot counts as busy during a grace period for its first request. The period ends when newer unused
-         * slots fill an eighth of the pool. Once the slot is a second old, every slot admitted after it counts towards
-         * that eighth, used or not.
+         * Whether the slot is idle. A slot that has not been used yet counts as busy at first, so that its connection
+         * has time to send a request. It becomes idle when newer unused slots fill an eighth of the pool. It also
+         * becomes idle when it is a second old and that many slots, used or not, have been admitted after it.
          *
          * @param newerUnused the number of unused slots that were admitted after this one
          */
@@ -186,7 +189,7 @@ public final class SlotPool {
         return Optional.ofNullable(admitted);
     }
 
-    /** @param only restricts the choice to the idle and the unused slots of one address */
+    /** @param only if not null, the slot to evict is chosen only among this address's slots that are not busy */
     private @Nullable Slot victim(@Nullable Count only) {
         long nowNanos = nanoTime.getAsLong();
         int newerUnused = (int) slots.stream().filter(slot -> !slot.used).count();

@@ -44,9 +44,9 @@ public enum Format {
     }
 
     /**
-     * The format to write at this level of the cluster.
+     * Returns the format version to write while the cluster is at {@code level}.
      *
-     * @param needed the oldest format that can represent the content
+     * @param needed the oldest format version that can represent the content
      */
     public int at(int level, int needed) {
         if (needed > at(level)) {

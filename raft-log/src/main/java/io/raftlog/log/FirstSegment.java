@@ -36,8 +36,8 @@ final class FirstSegment {
     }
 
     /**
-     * Returns the stored base offset; empty if the file is missing or damaged. Recovery then cannot detect a lost first
-     * segment.
+     * Returns the stored base offset; empty if the file is missing or damaged. Without that offset, recovery cannot
+     * detect that the first segment is lost.
      */
     Optional<Long> read() throws IOException {
         try {

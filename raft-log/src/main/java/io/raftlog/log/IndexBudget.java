@@ -16,14 +16,17 @@ public final class IndexBudget {
     private static final int ENTRY_BYTES = 20;
 
     private final long maxBytes;
-    /** The references are weak, because a simulated crash abandons a log without closing it. */
+    /**
+     * The logs that share this budget. The references are weak, because a simulated crash abandons a log without
+     * closing it.
+     */
     private final Set<PartitionLog> logs = Collections.newSetFromMap(new WeakHashMap<>());
 
     public IndexBudget(long maxBytes) {
         this.maxBytes = maxBytes;
     }
 
-    /** Returns a budget that never downsamples. */
+    /** Returns a budget without a limit, so that no index is ever downsampled. */
     public static IndexBudget unlimited() {
         return new IndexBudget(Long.MAX_VALUE);
     }

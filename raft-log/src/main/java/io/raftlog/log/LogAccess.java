@@ -94,8 +94,8 @@ final class LogAccess {
             work.run();
             done = true;
         } finally {
-            // Only ever set the failure flag. A success must not clear it, because a concurrent change under the other
-            // lock may have failed.
+            // Never clear the failure flag after a success. Writes and maintenance hold different locks, so a
+            // concurrent change may just have failed.
             if (!done) {
                 failed = true;
             }

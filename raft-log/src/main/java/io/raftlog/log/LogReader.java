@@ -70,13 +70,16 @@ final class LogReader {
                 return List.of();
             }
             // Search for aborted transactions only up to the end of this read. Otherwise each fetch would scan all
-            // later ones, and catching up would take quadratic time.
+            // later aborted transactions, and a lagging consumer would need quadratic time to catch up.
             long end = range.segment().offsetAt(range.position() + range.length(), limit, lastStableOffset);
             return snapshot.abortedIn(offset, end);
         });
     }
 
-    /** Finds aborted transactions in the same view as the batches, because compaction may change both. */
+    /**
+     * Finds the aborted transactions in a range of batches. It must use the view of the log that the batches came from,
+     * because compaction may change both the batches and the aborted transactions.
+     */
     private interface AbortedIn {
         List<AbortedTransaction> range(LogView snapshot, Segment.Range range, int limit) throws IOException;
     }
@@ -137,7 +140,9 @@ final class LogReader {
         }
     }
 
-    /** See {@link PartitionLog#readExactly}. */
+    /**
+     * Reads exactly {@code length} bytes from the batch at {@code baseOffset} on; see {@link PartitionLog#readExactly}.
+     */
     ByteBuffer readExactly(long baseOffset, int length) throws IOException {
         return read(snapshot -> {
             requireNotDeleted(snapshot, baseOffset);
@@ -199,8 +204,9 @@ final class LogReader {
             TimeSearch.PartialBatch partial = from(
                     snapshot, snapshot.segmentOf(fromOffset), new TimeSearch(0, fromOffset, endOffset)::partialBatch);
             long start = partial.nextOffset();
-            // First try the largest timestamp of the whole log, which is usually in the range. If it is not, use the
-            // timestamp of the range's last batch as a lower bound, so that the time index can skip most batch headers.
+            // A lower bound on the result lets the time index skip most batch headers. The first bound is the largest
+            // timestamp of the whole log, which is usually in the range. If it is not, search again with the timestamp
+            // of the range's last batch as the bound.
             long largest = largestInHeaders(snapshot, Math.max(0, largestTimestamp()), start, endOffset);
             if (largest < 0) {
                 long last = largestInHeaders(snapshot, 0, Math.max(start, endOffset - 1), endOffset);

@@ -34,7 +34,10 @@ final class LogRecovery {
     private final List<Path> rebuiltIndexes = new ArrayList<>();
     private final List<Path> removedFiles = new ArrayList<>();
     private final List<Segment> segments = new ArrayList<>();
-    /** The total size of the node's open logs, plus the segments that this recovery has opened so far. */
+    /**
+     * The total size of the node's open logs, plus the segments that this recovery has opened so far. It determines how
+     * far the indexes are downsampled.
+     */
     private long logBytes;
 
     private long endOffset;
@@ -93,7 +96,8 @@ final class LogRecovery {
     }
 
     /**
-     * Throws if the first segment is missing. Unlike the loss of a later segment, this leaves no gap in the offsets.
+     * Throws if the first segment is missing. This needs a check of its own, because unlike the loss of a later segment
+     * it leaves no gap between segments.
      */
     private void requireFirst(long expected, long found) throws CorruptLogException {
         if (found > Math.max(expected, checkpointStartOffset)) {
@@ -187,8 +191,8 @@ final class LogRecovery {
     }
 
     /**
-     * Checks the index against the batches after its last entry. The batches must end exactly at the end of the file,
-     * and their timestamps must not exceed the largest indexed timestamp.
+     * Checks a segment's indexes against the batches from the last indexed position on. The batches must end exactly at
+     * the end of the file, and their timestamps must not exceed the largest indexed timestamp.
      */
     private static boolean indexMatchesTail(
             SegmentIndexes indexes, DiskFile file, SegmentFiles files, int size, long nextBase) throws IOException {
@@ -200,7 +204,8 @@ final class LogRecovery {
                 timesCovered &= cursor.header().maxTimestamp() <= indexes.maxTimestamp();
             }
         } catch (CorruptLogException e) {
-            // The index may be corrupt, so the caller rebuilds it by scanning the whole segment.
+            // The damage may be in the index rather than in the segment. Report a mismatch, so that the caller rebuilds
+            // the index by scanning the whole segment.
             return false;
         }
         return timesCovered && cursor.nextOffset() == nextBase;

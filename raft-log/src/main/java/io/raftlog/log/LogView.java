@@ -55,7 +55,10 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
         return segments.get(indexOf(offset));
     }
 
-    /** The aborted transactions that overlap a range below the last stable offset. */
+    /**
+     * The aborted transactions that overlap the offsets from {@code from} (inclusive) to {@code to} (exclusive). The
+     * range must lie below the last stable offset.
+     */
     List<AbortedTransaction> abortedIn(long from, long to) {
         List<AbortedTransaction> found = new ArrayList<>();
         for (Segment segment : segments.subList(indexOf(from), segments.size())) {

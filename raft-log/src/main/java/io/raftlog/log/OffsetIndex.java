@@ -16,8 +16,8 @@ final class OffsetIndex {
 
     private final long baseOffset;
 
-    // Each entry is a pair of relative last offset and position. Readers must read count before table, which guarantees
-    // that the table has at least count entries.
+    // Each entry is two ints: a batch's last offset relative to baseOffset, and the batch's file position. Readers must
+    // read count before table, which guarantees that the table has at least count entries.
     private volatile int[] table;
     private volatile int count;
 

@@ -116,7 +116,7 @@ public final class PartitionLog implements Closeable {
                 .sum();
     }
 
-    /** Size of all batches. */
+    /** The total size of the log's batches, in bytes. */
     public long sizeBytes() {
         return view.sizeBytes();
     }
@@ -276,7 +276,10 @@ public final class PartitionLog implements Closeable {
         });
     }
 
-    /** Returns the aborted transactions that overlap a range of offsets below the last stable offset. */
+    /**
+     * Returns the aborted transactions that overlap the offsets from {@code from} (inclusive) to {@code to}
+     * (exclusive). The range must lie below the last stable offset.
+     */
     public List<AbortedTransaction> abortedIn(long from, long to) {
         return view.abortedIn(from, to);
     }

@@ -53,8 +53,8 @@ public record RetentionPolicy(long retentionMs, long retentionBytes, long maxAhe
     }
 
     /**
-     * The start offset that the age limit requires. A segment without a plausible timestamp is deleted only when a
-     * later segment expires.
+     * Returns the log start offset after deleting the segments that are older than {@code retentionMs}. A segment
+     * without a plausible timestamp is deleted only when a later segment expires.
      */
     private long startByAge(List<SegmentInfo> segments, long nowMs) {
         long start = 0;

@@ -154,7 +154,7 @@ public final class Segment {
         indexes.saveBelow(offset, disk, files);
     }
 
-    // The following methods are called by readers.
+    // The following methods are called by the threads that read the log.
 
     /** See {@link TransactionIndex#overlapping}. The caller need not {@link #retain} the segment. */
     boolean abortedIn(long from, long to, Consumer<AbortedTransaction> found) {
@@ -181,7 +181,10 @@ public final class Segment {
         return limit;
     }
 
-    /** Base offset of the batch at a position; returns {@code end} if the position equals the limit. */
+    /**
+     * Returns the base offset of the batch at a byte position. If the position equals {@code limit}, there is no batch
+     * to read, and the offset {@code end} is returned instead.
+     */
     long offsetAt(int position, int limit, long end) throws IOException {
         BatchCursor cursor = cursor(position, limit);
         return cursor.next() ? cursor.header().baseOffset() : end;
@@ -305,7 +308,10 @@ public final class Segment {
         return limit == 0 ? TimeIndex.NO_TIMESTAMP : firstTimestamp;
     }
 
-    /** A cursor that starts at or before the batch with {@code offset}, for reading all bytes up to the limit. */
+    /**
+     * Returns a cursor for a sequential scan. It starts at or before the batch with {@code offset}, and ends at the
+     * file position {@code limit}.
+     */
     public BatchCursor scanFrom(long offset, int limit) throws IOException {
         int from = walk(offset, limit, BatchCursor::position);
         return new BatchCursor(file, path(), from, limit, BatchCursor.SCAN_WINDOW_BYTES);
@@ -333,7 +339,7 @@ public final class Segment {
         return true;
     }
 
-    /** An action on a cursor that is positioned before a batch. */
+    /** Computes a result from the batches that a cursor yields. The cursor starts at a batch boundary. */
     interface Walk<T> {
         T on(BatchCursor cursor) throws IOException;
     }

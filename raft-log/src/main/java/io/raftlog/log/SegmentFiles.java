@@ -55,7 +55,10 @@ public record SegmentFiles(Path directory, long baseOffset) {
         return name.endsWith(TEMPORARY) || name.endsWith(CLEANED);
     }
 
-    /** The base offset in the name of a complete cleaned log file; empty for other files. */
+    /**
+     * Parses the base offset from the name of a swap file: a log file that compaction has fully written, but not yet
+     * renamed to replace the original. Empty for other files.
+     */
     static Optional<Long> baseOfSwap(String name) {
         return baseIn(SWAPPED.matcher(name));
     }
@@ -77,7 +80,7 @@ public record SegmentFiles(Path directory, long baseOffset) {
         try {
             return Optional.of(Long.parseLong(name.group(1)));
         } catch (NumberFormatException e) {
-            // Twenty digits can exceed a long.
+            // The name's twenty digits overflow a long, so it is not a segment's file.
             return Optional.empty();
         }
     }

@@ -11,7 +11,8 @@ import java.util.Optional;
 
 /**
  * A segment's indexes. They are kept in memory, and written to files when the segment is sealed or closed. Each
- * checkpoint also writes the entries below its offset. Each file is written under a temporary name first.
+ * checkpoint of the partition also writes the index entries below the checkpoint's offset. Each file is written under a
+ * temporary name first.
  *
  * <p>The index of aborted transactions gets a file only if the segment has an abort marker. That file is durable before
  * the offset and time indexes are written, and is deleted only with its segment. So if those two indexes exist without
@@ -58,7 +59,7 @@ public final class SegmentIndexes {
 
     /**
      * Creates empty indexes, to be rebuilt from the log file. Saving them overwrites all the segment's existing index
-     * files.
+     * files, whose names must be in {@code present}.
      */
     static SegmentIndexes replacing(SegmentFiles files, int intervalBytes, Collection<String> present) {
         SegmentIndexes indexes = new SegmentIndexes(files.baseOffset(), intervalBytes);
@@ -193,8 +194,8 @@ public final class SegmentIndexes {
     }
 
     /**
-     * The last index entry older than {@code timestamp}: all records up to its offset are older. Empty if there is
-     * none.
+     * Returns the last time index entry that is older than {@code timestamp}, or empty if there is none. All records up
+     * to the entry's offset are older than {@code timestamp} too.
      */
     Optional<TimeIndex.Entry> lastOlderThan(long timestamp) {
         return times.lastOlderThan(timestamp);
@@ -239,8 +240,9 @@ public final class SegmentIndexes {
     }
 
     /**
-     * Writes the entries of batches that end at or below an offset, unless the complete files were written already. Any
-     * thread may call this method, provided that the log is never truncated below that offset.
+     * Writes the index files with only the entries of batches that end at or below {@code offset}. Does nothing if the
+     * complete index files were written already. Any thread may call this method, provided that the log is never
+     * truncated below that offset.
      */
     synchronized void saveBelow(long offset, Disk disk, SegmentFiles files) throws IOException {
         if (!saved) {

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  * <p>Thread-safe.
  */
 public final class Throttle implements IoThrottle {
-    /** Limits the burst after an idle period. */
+    /** The most idle time that is credited to later reservations. It limits the burst after an idle period. */
     private static final long MAX_BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     /** The shortest sleep. Shorter waits are skipped and accumulate, because threads cannot be woken that precisely. */
     private static final long MIN_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);

@@ -38,7 +38,10 @@ final class TimeIndex {
         this.count = timestamps.length;
     }
 
-    /** Parses an index file; empty if its entries do not ascend or lie at or beyond {@code nextOffset}. */
+    /**
+     * Parses an index file; empty if its entries are not in ascending order, or if an entry's offset is
+     * {@code nextOffset} or higher.
+     */
     static Optional<TimeIndex> parse(long baseOffset, ByteBuffer bytes, long nextOffset) {
         if (bytes.remaining() % ENTRY_BYTES != 0) {
             return Optional.empty();

@@ -50,7 +50,7 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
      */
     record PartialBatch(long nextOffset, Optional<FoundOffset> largest) {}
 
-    /** @param segment the segment that contains {@code fromOffset} */
+    /** @param segment the segment that contains {@code fromOffset}, the offset at which the search starts */
     PartialBatch partialBatch(Segment segment, int limit) throws IOException {
         return segment.walk(fromOffset, limit, cursor -> {
             if (!cursor.nextTo(fromOffset)

@@ -29,7 +29,10 @@ final class TransactionIndex {
 
     private volatile Entries entries = NONE;
 
-    /** Reads an index file; empty if its markers do not ascend within the segment. */
+    /**
+     * Reads an index file. Returns empty if the file is malformed, for example if its marker offsets do not ascend or
+     * lie outside the segment.
+     */
     static Optional<TransactionIndex> read(DiskFile file, long baseOffset, long nextOffset) throws IOException {
         long size = file.size();
         if (size % ENTRY_BYTES != 0) {
@@ -147,7 +150,7 @@ final class TransactionIndex {
     void truncateTo(long offset) {
         Entries all = entries;
         if (all.count > 0 && all.lastOffset >= offset) {
-            // The remaining entries are copied, because readers may still use the arrays.
+            // Copy the remaining entries instead of truncating in place, because readers may still use the old arrays.
             Entries kept = NONE;
             for (Cursor entry = new Cursor(all, 0); entry.nextBelow(offset); ) {
                 kept = kept.with(entry.transaction());
@@ -167,7 +170,7 @@ final class TransactionIndex {
         private final int[] blocks;
 
         private final int count;
-        // The values of the last entry.
+        // The last entry's marker offset and producer id.
         private final long lastOffset;
         private final long producerId;
 
@@ -227,7 +230,7 @@ final class TransactionIndex {
         }
     }
 
-    /** Decodes the entries from the start of a block on. */
+    /** Decodes the entries one by one, starting at the beginning of a block. */
     private static final class Cursor {
         private final Entries entries;
         private int index;

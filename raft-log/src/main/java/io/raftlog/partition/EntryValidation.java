@@ -45,7 +45,10 @@ final class EntryValidation {
         return appliedEnd.getAsLong();
     }
 
-    /** Whether a segment and its index of aborted transactions can hold the batches. */
+    /**
+     * Whether the batches can be represented in a segment and its index of aborted transactions. The number of offsets
+     * must fit into an int. Each marker needs a producer id, and a first offset that is not after the marker.
+     */
     static boolean isWritable(AppendBatches append) {
         long offset = append.baseOffset();
         for (BatchMeta batch : append.batches()) {

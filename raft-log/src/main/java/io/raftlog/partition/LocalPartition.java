@@ -61,7 +61,9 @@ public interface LocalPartition {
      */
     Optional<PartitionReplica.TimedOffset> largestTimestamp();
 
-    /** See {@link PartitionState#lastStableOffset}. */
+    /**
+     * The offset up to which read-committed consumers may read, exclusive; see {@link PartitionState#lastStableOffset}.
+     */
     long lastStableOffset();
 
     /** See {@link PartitionState#endOf}. */

@@ -33,7 +33,7 @@ public final class LogMaintainer {
      * @param firstDirtyOffset first offset not compacted yet
      * @param touchableOffset the first offset that cannot be compacted yet: its entries are still in the Raft log or
      *     not committed, or a transaction is open
-     * @param requested whether compaction without delay was requested and is not finished
+     * @param requested whether an immediate compaction was requested and has not finished
      * @param working whether some of the requested range can be compacted now; if not, the request stays pending
      */
     public record CompactionStatus(
@@ -42,20 +42,20 @@ public final class LogMaintainer {
     private static final Logger LOG = LoggerFactory.getLogger(LogMaintainer.class);
 
     /**
-     * Once a log has reached its segment limit, its active segment must have at least this size to be rolled, however
-     * small the log is.
+     * Once a log has reached its limit on the number of segments, an active segment below this size is never rolled.
      */
     public static final int MIN_SEGMENT_BYTES = 1 << 20;
 
     /**
-     * A segment of this size may always be rolled, because the objects of such large segments take only 4 MiB of heap
-     * per TiB of log.
+     * A segment of this size may always be rolled, even if the log has reached its segment limit. Segments this large
+     * cost only 4 MiB of heap per TiB of log.
      */
     private static final int LARGE_SEGMENT_BYTES = 128 << 20;
 
     /**
-     * At the segment limit, the active segment may be rolled only once it has 1/16 of the log's size. That threshold is
-     * clamped between {@link #MIN_SEGMENT_BYTES} and {@link #LARGE_SEGMENT_BYTES}.
+     * Once a log has reached its limit on the number of segments, its active segment must grow to 1/16 of the log's
+     * size before it may be rolled. That threshold is clamped between {@link #MIN_SEGMENT_BYTES} and
+     * {@link #LARGE_SEGMENT_BYTES}.
      */
     private static final int SEGMENT_FRACTION = 16;
 
@@ -90,7 +90,7 @@ public final class LogMaintainer {
 
     /**
      * @param advance advances the log start offset if this replica leads
-     * @param firstReplicatedOffset the first offset whose bytes the Raft log may still read
+     * @param firstReplicatedOffset supplies the lowest offset whose batch an entry of the Raft log may still refer to
      */
     LogMaintainer(
             PartitionId id,
@@ -104,7 +104,7 @@ public final class LogMaintainer {
         this.producerExpiration = new ProducerExpiration(id, machine);
     }
 
-    /** Sets the policy. Before the first call nothing is deleted or compacted. */
+    /** Sets the retention and compaction policy. Before the first call nothing is deleted or compacted. */
     public void setPolicy(LogPolicy newPolicy) {
         if (!newPolicy.equals(policy)) {
             policy = newPolicy;
@@ -112,7 +112,10 @@ public final class LogMaintainer {
         }
     }
 
-    /** Sets the segment count at which the log stops rolling small segments. Call it again as the log grows. */
+    /**
+     * Sets the segment limit. Once the log has this many segments, a small active segment is not rolled. Call it again
+     * as the log grows.
+     */
     public void setSegmentLimit(int segments) {
         segmentLimit = segments;
         updateSegmentBytes(log());
@@ -126,8 +129,8 @@ public final class LogMaintainer {
     }
 
     /**
-     * The minimum size at which the active segment may be rolled. This size grows with the log, so that the number of
-     * segments beyond the segment limit grows only logarithmically.
+     * The minimum size at which the active segment may be rolled. It is 0 until the log reaches its limit on the number
+     * of segments. From then on it grows with the log, so that the number of segments grows only logarithmically.
      */
     private int minSegmentBytes() {
         if (isBelowSegmentLimit()) {
@@ -194,8 +197,8 @@ public final class LogMaintainer {
     }
 
     /**
-     * Expires producers that have been idle for this long, if this replica leads. Only one thread at a time may call
-     * it.
+     * Expires producers that have been idle for {@code idleTime}, if this replica leads. Only one thread at a time may
+     * call it.
      *
      * @param nowNanos {@link System#nanoTime}
      * @param scarce whether a node is short of memory for producer state; producers then expire after a shorter idle
@@ -239,8 +242,8 @@ public final class LogMaintainer {
             log().roll();
         }
         if (machine.leaderTerm() != 0 && rolling.isDone()) {
-            // Roll the Raft log even if it was rolled before, because in an idle topic the followers learn the commit
-            // index from this command.
+            // Roll the Raft log even if it was rolled before. Rolling proposes a command, and in an idle topic the
+            // followers learn the commit index from that command.
             rollRaftLog(requestedUpTo);
         }
     }

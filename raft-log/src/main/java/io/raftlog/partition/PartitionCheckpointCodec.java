@@ -9,7 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The content of a checkpoint file, big endian:
+ * The content of a checkpoint file, big endian. Each field is followed by its size in bytes. A plural such as
+ * {@code epochs} is the length of the list that follows, and -2 and -3 are literal values that identify the layout:
  *
  * <pre>
  *   term 8 | index 8 | next offset 8 | log start offset 8 | epochs 4 | epoch… | producers 4 | producer…

@@ -47,7 +47,8 @@ final class PartitionLeader {
     }
 
     /**
-     * @param bytes the buffer as received. A read-only view is not used, because it would be copied for every follower
+     * @param bytes the batch's original buffer. It is not wrapped in a read-only view, because the bytes of such a view
+     *     would be copied for every follower
      */
     private record PendingBatch(
             long baseOffset,
@@ -108,7 +109,10 @@ final class PartitionLeader {
         return term;
     }
 
-    /** Removes expired producers from the speculative state, after the command that expires them was applied. */
+    /**
+     * Removes expired producers from the speculative state (the applied state plus the proposals in flight), after the
+     * command that expires them was applied.
+     */
     synchronized void expired(ForgetProducers applied) {
         speculative.evolve(applied);
     }
@@ -131,7 +135,7 @@ final class PartitionLeader {
      * Appends a batch of a producer's transaction.
      *
      * @param batch a buffer with exactly one batch; it must not be changed afterwards
-     * @param number see {@link TransactionPart}
+     * @param number identifies the transaction among those of the producer; see {@link TransactionPart}
      */
     CompletableFuture<AppendResult> append(ByteBuffer batch, long number) {
         try {
@@ -218,7 +222,10 @@ final class PartitionLeader {
         return speculative.producerCount() >= limits.maxProducers().getAsInt();
     }
 
-    /** See {@link UnknownProducers#allowResumption}. */
+    /**
+     * Lets a producer that was refused as unknown resume with its earliest refused batch; see
+     * {@link UnknownProducers#allowResumption}.
+     */
     synchronized void allowResumption(long producerId) {
         unknown.allowResumption(producerId);
     }
@@ -295,7 +302,8 @@ final class PartitionLeader {
             if (!entry.isEmpty()
                     && (bytes > limits.maxEntryBytes()
                             || commandBytes > PartitionLogCommandCodec.MAX_BATCHES_BYTES
-                            // An entry is written to one segment, whose indexes store relative offsets in 32 bits.
+                            // An entry's range of offsets must fit into 32 bits, because the entry goes to one segment,
+                            // whose indexes store relative offsets as ints.
                             || next.baseOffset()
                                             + next.meta().count()
                                             - entry.get(0).baseOffset()
@@ -338,8 +346,8 @@ final class PartitionLeader {
                 term,
                 entry.get(0).baseOffset(),
                 entry.stream().map(PendingBatch::meta).toList());
-        // The CRC does not cover the base offset and leader epoch, so setting them changes only the batch's first
-        // bytes.
+        // The CRC does not cover the base offset and leader epoch, so setting them needs no new CRC. Only the batch's
+        // first bytes are replaced, and the rest is not copied.
         var data = new ArrayList<ByteBuffer>(2 * entry.size());
         for (PendingBatch batch : entry) {
             ByteBuffer prefix = batch.batch().stampedPrefix(batch.baseOffset(), (int) term);

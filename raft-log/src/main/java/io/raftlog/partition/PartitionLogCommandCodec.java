@@ -12,7 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes the commands of a partition's Raft log, big endian:
+ * Encodes the commands of a partition's Raft log, big endian. Each field is followed by its size in bytes. A plural
+ * such as {@code batches} is the length of the list that follows:
  *
  * <pre>
  *   version 1 | kind 1 | term 8 | append:  base offset 8 | batches 4 | batch…

@@ -173,7 +173,10 @@ public final class PartitionReplica implements LocalPartition {
                 : leader.append(batches);
     }
 
-    /** Returns the original offset if the batch is a duplicate. Otherwise refuses the batch with {@code refusal}. */
+    /**
+     * Refuses the batch with {@code refusal}, unless it duplicates an earlier batch. A duplicate gets the earlier
+     * batch's offset.
+     */
     @Override
     public CompletableFuture<AppendResult> refuse(ByteBuffer batch, Refusal refusal) {
         return asLeader(leader -> leader.refuse(batch, refusal));
@@ -188,7 +191,7 @@ public final class PartitionReplica implements LocalPartition {
      * Appends a validated batch of a producer's transaction.
      *
      * @param batch a buffer with exactly one batch, as for {@link #append(List)}
-     * @param number see {@link TransactionPart}
+     * @param number the number that identifies the transaction among those of its producer; see {@link TransactionPart}
      */
     @Override
     public CompletableFuture<AppendResult> append(ByteBuffer batch, long number) {

@@ -123,7 +123,10 @@ final class PartitionState {
         return Optional.of(new EpochEnd(epoch, end));
     }
 
-    /** The epoch in which the record at this offset was appended; {@code leaderEpoch} for the end of the log. */
+    /**
+     * The leader epoch in which the record at this offset was appended. Returns {@code leaderEpoch} if the offset is at
+     * or beyond the end of the log.
+     */
     int epochAt(long offset, int leaderEpoch) {
         int epoch = leaderEpoch;
         long start = nextOffset;
@@ -159,7 +162,7 @@ final class PartitionState {
      * Decides whether a marker must be appended to end a transaction, without changing the state. A transaction without
      * records in this partition also gets a marker, which fences its late batches.
      *
-     * @param number see {@link TransactionPart}
+     * @param number identifies the transaction among those of its producer; see {@link TransactionPart}
      * @return {@link Admission.Duplicate} with the offset of the latest marker if the transaction has already ended
      */
     Admission decideEnd(long producerId, long number) {
@@ -186,9 +189,13 @@ final class PartitionState {
         return producers.size();
     }
 
-    /** Whether any producer may expire: it has no open transaction, and all its batches are below this offset. */
+    /**
+     * Whether any producer may expire. A producer may expire if it has no open transaction and all its batches are
+     * below {@code offset}.
+     */
     boolean hasProducersIdleSince(long offset) {
-        // The producers are ordered by their latest append, so only the first without an open transaction is checked.
+        // The producers are ordered by their latest append, oldest first. So if the first one without an open
+        // transaction is not idle, no later one is.
         return producers.values().stream()
                 .filter(producer -> !producer.isOpen())
                 .findFirst()

@@ -130,8 +130,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /**
-     * Returns the handler of appends, or null on a follower. On a leader it is also null until the outcome of all
-     * earlier entries is known.
+     * Returns the leader role, which handles appends, or null on a follower. On a leader it is also null until the
+     * outcome of all earlier entries is known.
      */
     @Nullable
     PartitionLeader leader() {
@@ -174,7 +174,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     @Override
     public boolean admits(long term, ByteBuffer command) {
         PartitionLogCommand decoded = PartitionLogCommandCodec.decode(command);
-        // An append must begin at the log's end offset. After a failed proposal, the next one would leave a gap.
+        // An append must begin at the log's end offset. Without this check, an append that follows a failed proposal
+        // would leave a gap in the offsets.
         return decoded.term() == term
                 && (!(decoded instanceof AppendBatches append)
                         || (append.baseOffset() == files.writes().endOffset() && EntryValidation.isWritable(append)));
@@ -359,8 +360,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     private long firstOffsetOf(Iterator<ByteBuffer> commands) {
-        // Read the end offset before the commands, so that the result is also a lower bound for entries that are
-        // appended to the Raft log concurrently.
+        // Read the applied end offset before iterating. The iteration may miss entries that are appended to the Raft
+        // log meanwhile, but their offsets cannot be below this one.
         long end = applied().nextOffset();
         while (commands.hasNext()) {
             if (PartitionLogCommandCodec.decode(commands.next()) instanceof AppendBatches append) {
@@ -376,8 +377,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /**
-     * Whether the data before these commands is deleted or due for compaction. The entries of that data may then be
-     * purged even if a follower lacks them: seeding that follower costs little more than replicating the entries.
+     * Whether all records that precede these commands in the log are deleted or due for compaction. The Raft entries of
+     * those records may then be purged even if a follower lacks them: seeding that follower costs little more than
+     * replicating the entries.
      */
     @Override
     public boolean isObsoleteBefore(Iterator<ByteBuffer> commands) {

@@ -63,7 +63,10 @@ final class ProducerExpiration {
                 });
     }
 
-    /** The idle time after which producers expire, given how many there are. */
+    /**
+     * The idle time after which producers expire. It is capped at {@link #SHORT_IDLE_TIME} if the partition has more
+     * than {@link #MANY_PRODUCERS} producers.
+     */
     static Duration effectiveIdleTime(Duration idleTime, int producerCount) {
         return producerCount > MANY_PRODUCERS ? min(idleTime, SHORT_IDLE_TIME) : idleTime;
     }

@@ -106,7 +106,8 @@ final class ProducerSequence {
         if (batch.baseSequence() == expected) {
             return Admission.ACCEPTED;
         }
-        // A batch that only partly overlaps a recent batch is not a retry: some of its records may be new.
+        // The batch counts as an old retry only if it ends before the oldest remembered batch. If it overlaps a
+        // remembered batch, some of its records may be new.
         int last = Sequences.plus(batch.baseSequence(), batch.count() - 1);
         return newest.size() == Sequences.REMEMBERED_BATCHES
                         && isBehind(last, newest.getFirst().baseSequence())
@@ -138,7 +139,10 @@ final class ProducerSequence {
         }
     }
 
-    /** Ends the transaction with a marker at this offset. A later epoch in the marker fences the producer. */
+    /**
+     * Records that the marker at {@code markerOffset} has ended the producer's transaction {@code number}. If the
+     * marker has a higher producer epoch, the old epoch is fenced.
+     */
     void end(long number, BatchMeta marker, long markerOffset) {
         lastTimestamp = marker.maxTimestamp();
         if (marker.producerEpoch() > epoch) {

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  * <p>Not thread-safe.
  */
 final class ProposalPacer {
-    /** There is no pause after an entry smaller than this. */
+    /** After an entry smaller than this, the next entry is never delayed, because the partition is not busy. */
     static final int MIN_PACED_BYTES = 16 << 10;
 
     /** A pause ends early once this many bytes are waiting, because larger entries are no more efficient. */

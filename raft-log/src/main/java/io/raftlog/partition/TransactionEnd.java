@@ -6,7 +6,7 @@ package io.raftlog.partition;
  * <p>Immutable.
  *
  * @param producerEpoch the epoch in the marker, which fences earlier epochs of the producer
- * @param number see {@link TransactionPart}
+ * @param number identifies the transaction among those of its producer; see {@link TransactionPart}
  * @param committed false to abort
  * @param timestampMs the marker's timestamp
  */

@@ -62,9 +62,10 @@ final class WriteQueue {
     }
 
     /**
-     * Sets the end offset when this replica begins to lead and has applied its whole Raft log. Any bytes beyond that
-     * offset were left by a crash. Does nothing if an entry after {@code appliedIndex} has arrived, because that entry
-     * is from a newer leader.
+     * Sets the end offset to {@code offset}, the end of the applied records. Called when this replica begins to lead
+     * and has applied its whole Raft log. Any bytes beyond that offset are then leftovers from a crash, and do not
+     * count as part of the log. Does nothing if an entry after {@code appliedIndex} has arrived, because that entry is
+     * from a newer leader.
      */
     synchronized void settleEnd(long appliedIndex, long offset) {
         if (lastIndex <= appliedIndex) {
@@ -103,7 +104,8 @@ final class WriteQueue {
                         + ", but the partition log ends at " + end + ": bytes are missing");
             }
             if (command.baseOffset() < end) {
-                // The group is empty here, because only the first entry after a truncation can overwrite.
+                // No entries are waiting in `group` here, because only the first entry after a truncation can overwrite
+                // batches.
                 replaceFrom(command.baseOffset(), end, next.index());
             }
             if (!group.isEmpty()
@@ -126,8 +128,8 @@ final class WriteQueue {
 
     /**
      * Dequeues the entries up to {@code index}. The same index can be in the queue twice, before and after a
-     * truncation. {@code index} then means the earlier entry, because Ratis flushes before it truncates. So once an
-     * entry was dequeued, this method stops at the next truncation.
+     * truncation. {@code index} then means the earlier entry, because Ratis flushes before it truncates. So a call that
+     * has dequeued an entry stops at the next truncation in the queue.
      */
     private synchronized List<Pending> takeUpTo(long index) {
         var result = new ArrayList<Pending>();
@@ -182,7 +184,7 @@ final class WriteQueue {
                 offset += batch.count();
             }
             for (ByteBuffer part : pending.data()) {
-                // Use a duplicate, because the same buffers are being sent to followers.
+                // Use a duplicate with its own position, because the same buffers are being sent to followers.
                 bytes.add(part.duplicate());
             }
         }

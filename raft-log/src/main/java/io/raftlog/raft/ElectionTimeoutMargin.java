@@ -8,7 +8,8 @@ package io.raftlog.raft;
 public final class ElectionTimeoutMargin {
     private static final long PER_GROUP_MS = 15;
     /**
-     * The maximum extension. Without it, groups that stay leaderless would keep delaying the elections of other groups.
+     * The maximum extension of the election timeout. Without this cap, groups that stay leaderless would keep delaying
+     * the elections of other groups.
      */
     private static final long MAX_MS = 1_000;
 

@@ -9,6 +9,6 @@ package io.raftlog.raft;
  *     before {@code last}, or conflict with it
  */
 public record MachineContent(EntryPosition last, boolean seeded) {
-    /** An empty state machine, whose Raft log must have all entries. */
+    /** The content of an empty state machine. The Raft log must then have every entry since the group was created. */
     public static final MachineContent NOTHING = new MachineContent(EntryPosition.NONE, false);
 }

@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe.
  */
 public interface RaftGroupHandle {
-    /** The maximum size of a command, excluding its data. Larger commands are rejected. */
+    /**
+     * The maximum bytes of a command, excluding the {@code data} that is passed to {@link #propose} with it. Larger
+     * commands are rejected.
+     */
     int MAX_COMMAND_BYTES = 1536 << 10;
 
     /**

@@ -13,15 +13,15 @@ import java.util.Optional;
 public interface ReplicaFiles {
     /** How thoroughly an entry's data is checked. */
     enum Depth {
-        /** Checks that the bytes exist. */
+        /** Checks only that the entry's data is present in the files. */
         EXTENT,
-        /** Also checks the CRCs of the bytes. */
+        /** Also checks the CRCs of the entry's data. */
         CONTENT
     }
 
     /**
-     * Returns a directory that is private to this replica and separate from its Raft log. The durable mark is stored
-     * there.
+     * Returns a directory that is private to this replica and separate from its Raft log. It holds the durable mark,
+     * which records how far the Raft log is known to have been forced to disk.
      */
     Path directory();
 

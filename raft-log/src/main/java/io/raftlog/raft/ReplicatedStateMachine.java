@@ -93,7 +93,8 @@ public interface ReplicatedStateMachine {
 
     /**
      * Whether the data of all entries before {@code commands} is due for deletion. If so, those entries are not
-     * retained for a lagging member, because {@link #seed seeding} the member costs no more than replicating them.
+     * retained for a lagging member, because sending the member a copy of the state (a {@link #seed seed}) costs no
+     * more than replicating the entries.
      *
      * @param commands a suffix of the commands in the Raft log, oldest first; valid only during this call
      */

@@ -12,9 +12,9 @@ import java.util.Optional;
  * Finds periods in which none of a set of sends was acknowledged. Runs in O(n log n).
  *
  * <p>A gap lies between two acknowledgements, or at either end of the history. A leading gap lasts from the start of
- * the first completed send to the first acknowledgement. A trailing gap lasts from the start of the first send after
- * the last acknowledgement until the last send has failed. There is no trailing gap if the clients sent nothing more,
- * or if none of their later sends returned.
+ * the first completed send, successful or not, to the first acknowledgement. A trailing gap lasts from the start of the
+ * first send after the last acknowledgement until the last send has failed. There is no trailing gap if the clients
+ * sent nothing more, or if none of their later sends returned.
  *
  * <p>Immutable.
  */
@@ -51,7 +51,7 @@ final class AckGaps {
         leadingAndTrailingGaps(listener);
     }
 
-    /** Reports as gaps only the periods in which a send was pending. */
+    /** Reports the gaps between acknowledgements, but only the part of each gap during which a send was pending. */
     void whileSendsPending(Listener listener) {
         int waiting = 0;
         for (int n = 1; n < acknowledged.size(); n++) {

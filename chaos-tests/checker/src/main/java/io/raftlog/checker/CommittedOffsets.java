@@ -74,9 +74,9 @@ final class CommittedOffsets implements Detector {
     }
 
     /**
-     * Finds responses whose offset is too low. A successful commit, or an earlier response, is a lower bound for every
-     * fetch that begins after it has completed. The bound is dropped if a rewind overlaps the period from the start of
-     * the commit to the end of the fetch.
+     * Finds responses to offset fetches whose offset is too low. Once a commit or an offset fetch has succeeded, its
+     * offset is a lower bound for every fetch that begins later. The bound is dropped if a rewind overlaps the period
+     * from the start of the commit to the end of the fetch.
      *
      * @param isLowerBound selects the responses that may serve as lower bounds. A wrong response should be excluded, or
      *     it would make correct responses look too low
@@ -110,8 +110,9 @@ final class CommittedOffsets implements Detector {
             while (completed < ended.size() && ended.get(completed).operation().precedes(response.operation())) {
                 highest.add(ended.get(completed++));
             }
-            // seenUntil only grows, so a rewind that overlaps a slow earlier response also excuses later responses.
-            // This can hide an anomaly, but never reports a false one.
+            // A rewind that began before a response ended can explain a lower offset in that response. seenUntil only
+            // grows, so a rewind that overlaps a slow earlier response also excuses later responses. This can hide an
+            // anomaly, but never reports a false one.
             seenUntil = Math.max(seenUntil, response.operation().end());
             while (rewound < rewinds.size() && rewinds.get(rewound).operation().begin() <= seenUntil) {
                 rewindEnds.add(rewinds.get(rewound++));
@@ -133,8 +134,9 @@ final class CommittedOffsets implements Detector {
     }
 
     /**
-     * Tracks the two latest end times of the rewinds. A rewind is itself a commit. When the rewind that ends last is
-     * checked against the other rewinds, the second latest time is needed.
+     * Tracks the two latest end times of the rewinds. Each commit is compared with the latest end time. But a rewind is
+     * itself a commit and must not be compared with itself, so the rewind that ends last is compared with the second
+     * latest time.
      */
     private static final class RewindEnds {
         private long last = Long.MIN_VALUE;

@@ -14,8 +14,9 @@ import java.util.stream.Stream;
 
 /**
  * Detects {@code early-deletion}: the log start offset of a topic without retention ({@code x.retention} is false) is
- * higher than any {@code trim} had requested. The offset is observed by {@code begin} operations. This check is needed
- * because the other detectors accept the loss of any record below the log start offset. Runs in O(n log n).
+ * higher than any {@code trim} had requested. The history's {@code begin} operations are the queries for the log start
+ * offset. This check is needed because the other detectors accept the loss of any record below the log start offset.
+ * Runs in O(n log n).
  */
 final class EarlyDeletions implements Detector {
     @Override

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>{@code lost-acked}: a record was acknowledged before the final scan began, but is not in the scan
  *   <li>{@code vanished-read}: a record was read before the final scan began, but is not in the scan. Values whose send
- *       failed, or that were never sent, are ignored: they should not have been read at all
+ *       failed, or that were never sent, are ignored, because they should not have been read at all
  *   <li>{@code lost-write}: a record was written and never read, although a value at its offset or above was read. This
  *       check needs no final scan, so it also finds losses in a run that crashed
  * </ul>

@@ -59,7 +59,8 @@ final class ReadPositions {
     }
 
     /**
-     * Records {@code last} as the last record that the process has read. Does nothing for a member of a consumer group.
+     * Sets the position of the poll's process in the partition {@code key}: {@code last} is the latest record that it
+     * has read there. Does nothing for a member of a consumer group.
      */
     void advance(Operation poll, String key, Read last) {
         Reader reader = reader(poll);

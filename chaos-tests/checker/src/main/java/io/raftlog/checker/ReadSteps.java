@@ -9,7 +9,8 @@ import java.util.OptionalInt;
  *
  * <p>The transition is a skip if the index in the partition's {@code OffsetOrder} grows by more than one. It is a step
  * back if the second record's value first occurs at or before the first record's offset. Reading the second copy of a
- * duplicated value is therefore a step back, and the record after that copy is not a skip.
+ * duplicated value is therefore a step back, but the copy has an index of its own, so the transition from it to the
+ * next record is not a skip.
  */
 final class ReadSteps {
 

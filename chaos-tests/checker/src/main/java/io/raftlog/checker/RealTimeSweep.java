@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * O(n log n).
  */
 final class RealTimeSweep {
-    /** An operation, and the position of its effect. */
+    /**
+     * An operation, and the position at which it took effect in the order that is checked, such as the order of the
+     * log.
+     */
     record Effect(Operation operation, long position) {}
 
     private RealTimeSweep() {}

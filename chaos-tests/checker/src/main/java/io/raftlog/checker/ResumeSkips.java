@@ -19,12 +19,12 @@ import java.util.stream.Stream;
 /**
  * Detects {@code resume-skip}: a consumer group that resumed from its committed offset skipped a record that still
  * existed. The check applies to single-member groups that commit their position and record their
- * {@code auto.offset.reset} in {@code x.reset}. Runs in O(n log n).
+ * {@code auto.offset.reset} in the history's event field {@code x.reset}. Runs in O(n log n).
  *
- * <p>A member may skip deleted records. A {@code begin} operation returns the log start offset, which never decreases.
- * The first {@code begin} after a commit therefore shows which records may have been deleted before the commit. A
- * commit without a later {@code begin} is not checked. With {@code latest}, the member may skip any record if the group
- * had no committed offset, or one below the log start offset.
+ * <p>A member may skip deleted records. In the history, a query of the log start offset is an operation named
+ * {@code begin}. That offset never decreases, so the first such query after a commit shows which records may have been
+ * deleted before the commit. A commit without a later query is not checked. With {@code auto.offset.reset=latest}, the
+ * member may skip any record if the group had no committed offset, or one below the log start offset.
  */
 final class ResumeSkips implements Detector {
     private static final long NO_OFFSET = -1;
@@ -98,7 +98,8 @@ final class ResumeSkips implements Detector {
     }
 
     /**
-     * For each partition, maps the start time of each {@code begin} to the highest log start offset returned so far.
+     * For each partition, maps the start time of each query for the log start offset (a {@code begin} operation) to the
+     * highest log start offset returned so far.
      */
     private static Map<String, NavigableMap<Long, Long>> starts(Facts facts) {
         Map<String, NavigableMap<Long, Long>> starts = new HashMap<>();

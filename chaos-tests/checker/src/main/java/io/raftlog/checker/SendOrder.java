@@ -35,7 +35,8 @@ import java.util.stream.Stream;
 final class SendOrder implements Detector {
     /**
      * A send, with the indexes of the first and the last copy of its value in the partition's {@code OffsetOrder}. When
-     * two sends are compared, the earlier send uses {@code first} and the later send uses {@code last}.
+     * two sends are compared, the earlier send uses {@code first} and the later send uses {@code last}, so that a
+     * duplicate alone is not reported as a reordering.
      */
     private record Placed(Operation operation, MicroOp.Write write, int first, int last) {}
 

@@ -21,7 +21,10 @@ import java.util.Set;
  * <p>Confined to one thread.
  */
 final class TopicRegister {
-    /** The search is skipped, and the result undecided, if a name has more operations than this. */
+    /**
+     * If a topic name has more operations than this, the search for a linearization is skipped, and the result is
+     * undecided.
+     */
     static final int MAX_OPERATIONS = 300;
 
     /** The search gives up after visiting this many states, which takes seconds and some tens of megabytes. */

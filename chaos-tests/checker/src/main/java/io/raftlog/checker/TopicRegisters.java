@@ -52,7 +52,7 @@ final class TopicRegisters {
 
     /**
      * Returns the topic ids by name, from both the request and the response. The response takes precedence. A missing
-     * id defaults to {@code x.id}.
+     * id defaults to the operation's {@code id} detail ({@code x.id} in the history).
      */
     private static Map<String, Optional<String>> topics(Operation operation) {
         Map<String, Optional<String>> topics = new TreeMap<>();

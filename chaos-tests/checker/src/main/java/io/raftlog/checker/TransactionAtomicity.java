@@ -22,9 +22,10 @@ import java.util.stream.Stream;
  * Checks that a transaction is atomic, and invisible before it is committed. Runs in linear time.
  *
  * <ul>
- *   <li>{@code torn-txn}: the final scan contains some sends of a transaction, but not all. This is wrong whatever the
- *       outcome. Only transactions that completed before the scan began, or never returned, are checked
- *   <li>{@code precommitted-read}: a poll of a transaction returned a value that the same transaction sends
+ *   <li>{@code torn-txn}: the final scan contains some sends of a transaction, but not all. This is an anomaly whether
+ *       the transaction committed or not. Only transactions that completed before the scan began, or never returned,
+ *       are checked
+ *   <li>{@code precommitted-read}: a poll within a transaction returned a value that the same transaction sends
  * </ul>
  */
 final class TransactionAtomicity implements Detector {

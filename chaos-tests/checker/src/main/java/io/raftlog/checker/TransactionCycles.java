@@ -104,7 +104,8 @@ final class TransactionCycles implements Detector {
                 graph.edge(size + moment - 1, size + moment);
             }
         }
-        // The transactions are sorted by start time, so this index only moves forward.
+        // Counts the transactions that ended before transaction n began. The transactions are sorted by start time, so
+        // the count only grows.
         int completed = 0;
         for (int n = 0; n < size; n++) {
             while (completed < ended.size()

@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  * Finds errors that clients got, and defects that nodes logged. Runs in linear time.
  *
  * <ul>
- *   <li>{@code unclassified-error}: a completion whose {@code x.err} is none of the {@code known_errors}
+ *   <li>{@code unclassified-error}: an operation ended with an error (the event field {@code x.err}) that the setting
+ *       {@code known_errors} does not list
  *   <li>{@code server-assert}: a node's log reports a broken invariant, or has a line at level {@code ERROR}. The lines
  *       are recorded as a nemesis event {@code log} ({@code x}: node, file, line, level). The recorder must omit lines
  *       that an injected fault explains
@@ -95,8 +96,9 @@ final class UnexpectedErrors implements Detector {
     }
 
     /**
-     * Detects a zombie replica. {@code stalledSince} maps each replica to the first status event that reported its
-     * current applied index.
+     * Detects a zombie replica: one that is not running, or applies nothing while its group commits, although its node
+     * reports good health. {@code stalledSince} maps each replica to the first status event that reported its current
+     * applied index.
      */
     private static Optional<Finding> zombie(Event status, Map<String, Event> stalledSince, Settings settings) {
         Details now = status.details();

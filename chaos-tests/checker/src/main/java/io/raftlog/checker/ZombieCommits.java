@@ -13,8 +13,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * {@code zombie-commit}: a commit succeeded, although the member had been replaced before the commit began. Generations
- * are used as positions for {@link RealTimeSweep}. Runs in O(n log n).
+ * {@code zombie-commit}: a commit succeeded, although the member had been replaced before the commit began.
+ * {@link RealTimeSweep} finds the commits whose generation is lower than that of a join that had already completed.
+ * Runs in O(n log n).
  *
  * <ul>
  *   <li>If all members of the group share one generation, a commit has {@code x.gen}. It is a zombie commit if another
@@ -62,7 +63,7 @@ final class ZombieCommits implements Detector {
         return groups;
     }
 
-    /** @param detail the name of the event detail that holds the generation */
+    /** @param detail the key under which an operation's details store the group's generation */
     private static Map<GroupPartition, List<Effect>> byPartition(List<Operation> operations, String detail) {
         Map<GroupPartition, List<Effect>> partitions = new TreeMap<>();
         for (Operation operation : operations) {

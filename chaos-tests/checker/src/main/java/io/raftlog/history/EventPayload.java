@@ -24,7 +24,10 @@ public sealed interface EventPayload {
         return new Steps(steps);
     }
 
-    /** Creates the payload of {@code commit}, {@code committed}, {@code begin} and {@code end}. */
+    /**
+     * Creates a payload with one partition's offset, for the operations {@code commit}, {@code committed},
+     * {@code begin} and {@code end}.
+     */
     static EventPayload offset(String key, long offset) {
         return new Offsets(Map.of(key, OptionalLong.of(offset)));
     }

@@ -24,7 +24,7 @@ final class EventReader {
 
     private final JsonParser in;
     private final Interner<String> keys = new Interner<>(1_000_000);
-    /** Values are interned because each occurs several times: in its send, its acknowledgement and its reads. */
+    /** Record values are interned because each occurs several times: in its send, its acknowledgement and its reads. */
     private final Interner<Value> values = new Interner<>(10_000_000);
 
     private final Interner<String> names = new Interner<>(10_000);
@@ -245,7 +245,7 @@ final class EventReader {
     private Map<String, OptionalLong> offsets() throws IOException {
         var offsets = new LinkedHashMap<String, OptionalLong>();
         if (in.currentToken() == JsonToken.START_ARRAY) {
-            // A request lists only the partition keys, without offsets.
+            // The array form is used by requests, which list only the partition keys, without offsets.
             keys().forEach(key -> offsets.put(key, OptionalLong.empty()));
             return offsets;
         }

@@ -31,7 +31,7 @@ public final class HistoryRecorder implements Closeable {
     private HistoryRecorder(Path file, LongSupplier clock) throws IOException {
         this.file = file;
         this.clock = clock;
-        // Unbuffered, because a buffer would be lost with the process.
+        // Write without a buffer, because buffered events would be lost if the process died.
         this.out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     }
 

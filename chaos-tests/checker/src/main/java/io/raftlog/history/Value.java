@@ -38,8 +38,8 @@ public sealed interface Value {
     record Whole(long number) implements Value {
         @Override
         public int hashCode() {
-            // Mix the bits, because Long.hashCode has many collisions for the values that workloads send: (lane << 40 |
-            // counter).
+            // Mix the bits, because Long.hashCode has many collisions for the values that workloads send: a sender's
+            // number in the bits from 40 up, and a counter below them.
             long mixed = number * 0x9E3779B97F4A7C15L;
             return (int) (mixed >>> 32);
         }

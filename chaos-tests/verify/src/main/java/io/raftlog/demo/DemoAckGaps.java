@@ -11,7 +11,10 @@ import java.util.Map;
  * <p>Thread-safe.
  */
 final class DemoAckGaps {
-    /** @param partition the partition with the longest gap; -1 if there was no gap */
+    /**
+     * The longest gaps: {@code cluster} for the whole topic, and {@code worst} for a single partition.
+     * {@code partition} is that partition, or -1 if there was no gap.
+     */
     record Longest(Duration cluster, Duration worst, int partition) {}
 
     private static final int CLUSTER = -1;
@@ -27,7 +30,7 @@ final class DemoAckGaps {
         record(partition, nanos);
     }
 
-    /** Marks the kill. All gaps that end from now on count as gaps after the kill. */
+    /** Records that the demo has killed a node. Gaps that end after this call count towards {@link #afterKill}. */
     synchronized void killed() {
         killed = true;
     }

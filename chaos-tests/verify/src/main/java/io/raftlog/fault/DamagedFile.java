@@ -40,7 +40,7 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
     private static final double DAMAGEABLE_FRACTION = 0.7;
 
     /**
-     * Ratis preallocates this much of a Raft log file. Files up to this size are not damaged, because they may hold
+     * Ratis preallocates this much of a Raft log file. The fault skips files up to this size, because they may hold
      * mostly zeros, for example in a new topic.
      */
     private static final long PREALLOCATED_BYTES = 4 << 10;

@@ -14,8 +14,8 @@ import java.util.Map;
  */
 public final class Activity {
     /**
-     * By default, a counter must increase once per this period on average. The period is several times as long as a
-     * fault and the recovery from it.
+     * By default, a count is too low if the counter increased less than once per this period on average. The period is
+     * several times as long as a fault plus its recovery, so that faults alone do not make a count too low.
      */
     private static final Duration DEFAULT_PERIOD = Duration.ofMinutes(3);
 
@@ -27,14 +27,20 @@ public final class Activity {
     private final Map<String, Long> counts = new LinkedHashMap<>();
     private final Map<String, Requirement> requirements = new LinkedHashMap<>();
 
-    /** Requires at least one count per {@link #DEFAULT_PERIOD}, and at least one even in a shorter run. */
+    /**
+     * Requires the counter to reach at least 1 for each {@link #DEFAULT_PERIOD} of the run, and at least 1 even in a
+     * shorter run.
+     */
     public synchronized Activity require(String counter) {
         requirements.put(counter, new Requirement(DEFAULT_PERIOD, 1));
         add(counter, 0);
         return this;
     }
 
-    /** Requires at least one count per full period. A run that is shorter than the period has no minimum. */
+    /**
+     * Requires the counter to reach at least the number of full periods in the run. A run that is shorter than the
+     * period has no minimum.
+     */
     public synchronized Activity requireEvery(Duration period, String counter) {
         requirements.put(counter, new Requirement(period, 0));
         add(counter, 0);

@@ -16,7 +16,8 @@ import java.util.zip.CRC32C;
  *
  * <p>Immutable.
  *
- * @param value a number that is unique within a run, built as {@code lane << 40 | counter}
+ * @param value a number that is unique within a run, built as {@code lane << 40 | counter}, where the lane is the
+ *     number of the producer
  */
 public record CheckedValue(long value, String key, int padding) {
     private static final int CRC_BYTES = 4;

@@ -38,7 +38,7 @@ record CheckerResult(String verdict, Map<String, Long> anomalies, List<String> e
 
     private static final int MAX_EXAMPLES = 3;
 
-    /** Errors that are anomalies, because no injected fault may cause a client to get them. */
+    /** The errors that count as anomalies: a client must never get them, whichever fault is injected. */
     private static final Set<ErrorCode> FORBIDDEN_ERRORS = Set.of(
             ErrorCode.INTERNAL,
             ErrorCode.INVALID_REQUEST,

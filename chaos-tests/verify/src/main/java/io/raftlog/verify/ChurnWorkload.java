@@ -48,7 +48,8 @@ final class ChurnWorkload implements WorkloadClient {
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * How long the workload waits for each guarantee to be met. This is longer than any fault and the recovery from it.
+     * How long the workload waits for an expected result, such as the removal of a deleted topic's files. This is
+     * longer than any fault and the recovery from it.
      */
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
@@ -170,7 +171,7 @@ final class ChurnWorkload implements WorkloadClient {
         }
     }
 
-    /** Reads from the beginning, and returns whether each partition had a record in time. */
+    /** Reads the partitions from offset 0, and returns whether each of them returned a record before the timeout. */
     private static boolean read(RaftlogClient client, Topic topic, List<TopicPartition> partitions) {
         Set<TopicPartition> unread = new HashSet<>(partitions);
         try (Consumer<String, UUID> consumer =

@@ -34,7 +34,8 @@ public interface ClientLibrary extends Processor {
 
     /**
      * Returns a function that creates a transactional producer for a transactional id, fencing earlier producers with
-     * that id. Returns empty if the library supports transactions only for group members.
+     * that id. Returns empty if the library has no standalone transactional producer, and supports transactions only in
+     * group consumers.
      */
     Optional<Function<String, TransactionalSender>> transactionalSenders();
 

@@ -72,7 +72,10 @@ final class ConsumerWorkload implements WorkloadClient {
         return positions;
     }
 
-    /** Polls once. Returns false if the outcome is unknown, in which case the process number must not be used again. */
+    /**
+     * Polls once. Returns false if the outcome is unknown. The history then treats the poll as possibly still running,
+     * so the caller must continue with a new {@code process} number.
+     */
     private boolean poll(RecordReader reader, long process) {
         journal.recorder().invoke(process, "poll", Journal.polling(), Details.NONE);
         try {

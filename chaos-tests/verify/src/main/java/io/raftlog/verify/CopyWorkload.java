@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class CopyWorkload implements WorkloadClient {
     /**
-     * The first lane number for copies. A lane number is the producer's part of a unique {@code CheckedValue}. Ordinary
-     * producers use lower numbers.
+     * The first lane number for copies. A lane number identifies the writer in a {@code CheckedValue}. Ordinary
+     * producers use lower numbers, so their values never equal a copy's.
      */
     private static final int FIRST_LANE = 1_000;
 
@@ -92,7 +92,8 @@ public final class CopyWorkload implements WorkloadClient {
                 .with("from", Collections.nCopies(count, List.of(from, record.offset())));
         long process = journal.newProcess();
         journal.recorder().invoke(process, "txn", EventPayload.of(steps), details);
-        // The outcome is unknown here, because the output is sent only after this function returns.
+        // Record the transaction's outcome as unknown (info), because the output is sent only after this function
+        // returns.
         journal.recorder().info(process, "txn", Journal.polled(List.of(record)), Details.NONE);
         journal.counters().succeeded(1);
         return written;

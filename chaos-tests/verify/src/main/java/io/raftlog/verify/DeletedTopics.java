@@ -41,7 +41,7 @@ final class DeletedTopics {
         deletedAtNanos.clear();
     }
 
-    /** Returns the remaining directories of topics that were deleted at least {@code age} ago. */
+    /** Returns the directories that still exist although their topic was deleted at least {@code age} ago. */
     List<Path> leftovers(Duration age, long nowNanos) {
         List<Path> left = new ArrayList<>();
         for (Path data : dataDirectories) {

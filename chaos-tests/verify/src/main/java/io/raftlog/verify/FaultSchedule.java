@@ -23,7 +23,7 @@ public final class FaultSchedule implements Iterator<PlannedFault> {
     private static final int MAX_PAUSE_MS = 1_500;
     private static final int MIN_HOLD_MS = 1_000;
     private static final int MAX_HOLD_MS = 6_000;
-    /** Starvation lasts this many times longer than other faults, because queues need time to build up. */
+    /** A {@code STARVE} fault lasts this many times as long as other faults, because queues need time to build up. */
     private static final int STARVATION_FACTOR = 6;
 
     private static final int OVERLAP_ONE_IN = 3;

@@ -4,7 +4,7 @@ package io.raftlog.verify;
 public enum FaultTarget {
     /** The leader of the first partition. */
     LEADER,
-    /** A follower of the first partition. */
+    /** A node that is a follower of the first partition. */
     FOLLOWER,
     /** The leader of the metadata group. */
     METADATA_LEADER,

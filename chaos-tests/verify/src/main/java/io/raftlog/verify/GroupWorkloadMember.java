@@ -129,9 +129,9 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     }
 
     /**
-     * Returns the event details for a commit. Members change their epochs independently, so the details use
-     * {@code memberEpoch} instead of {@code gen}. The checker then compares the commit only with assignments of the
-     * same partition.
+     * Returns the event details for a commit. Members change their epochs independently, so the epoch is recorded as
+     * {@code memberEpoch}, not as the group-wide generation {@code gen}. The checker then compares the commit only with
+     * assignments of the same partition.
      *
      * @param epoch the member's generation; 0 if it is unknown because the member is about to rejoin
      */

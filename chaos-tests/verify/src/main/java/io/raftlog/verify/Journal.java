@@ -56,8 +56,8 @@ public final class Journal {
     }
 
     /**
-     * Records an operation whose completion has the same details as its invocation. Returns false if the outcome is
-     * unknown, in which case the client must continue with a new process.
+     * Runs an operation, and records its invocation and its completion in the history, both with the given details.
+     * Returns false if the outcome is unknown, in which case the client must continue with a new process number.
      */
     boolean call(long process, String function, EventPayload request, Details details, Supplier<EventPayload> call) {
         recorder.invoke(process, function, request, details);
@@ -114,7 +114,7 @@ public final class Journal {
         return EventPayload.of(new MicroOp.Sent(TopicScan.key(partition), offset, Value.of(value)));
     }
 
-    /** Returns the payload of a poll's invocation. */
+    /** Returns the payload of the history event that records the start of a poll. */
     public static EventPayload polling() {
         return EventPayload.of(new MicroOp.Poll());
     }
@@ -158,7 +158,10 @@ public final class Journal {
         return new EventPayload.Offsets(byKey);
     }
 
-    /** The payload of a request for the offsets of these partitions. */
+    /**
+     * Returns the payload of a request for the offsets of these partitions. Each offset is empty, because only the
+     * response has it.
+     */
     static EventPayload unknownOffsets(Iterable<TopicPartition> partitions) {
         Map<String, OptionalLong> byKey = new LinkedHashMap<>();
         partitions.forEach(partition -> byKey.put(TopicScan.key(partition), OptionalLong.empty()));

@@ -49,7 +49,7 @@ final class Nemesis {
 
     /**
      * Injects faults until the plan is exhausted, the deadline has passed, or the cluster fails to recover. A fault in
-     * progress is always completed.
+     * progress always runs to its end.
      */
     void run(Iterator<PlannedFault> plan, long untilNanos) throws InterruptedException {
         boolean healthy = true;

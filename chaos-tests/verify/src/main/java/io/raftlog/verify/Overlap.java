@@ -30,7 +30,7 @@ import java.util.Set;
  *
  * <p>Immutable.
  *
- * @param after the delay since the start of the first fault
+ * @param after the time from the start of the first fault to the start of the second
  * @param longer the delay between healing one of the two faults and healing the other
  * @param outlasts whether the second fault is healed last, if {@link #endsLast} allows a choice
  * @param seed the seed for all other random decisions
@@ -81,8 +81,7 @@ public record Overlap(FaultKind kind, Duration after, Duration longer, boolean o
 
     /**
      * Whether this second fault is healed after the first. A fault that stops the node always ends after a fault that
-     * isolates it. The restart waits until the node is ready, and the node becomes ready only when it can reach a
-     * majority.
+     * isolates it, because the restart waits until the node is ready, and an isolated node never becomes ready.
      */
     boolean endsLast(FaultKind first) {
         if (STOPPING.contains(first) && ISOLATING.contains(kind)) {

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/** Processes a topic in transactions. */
+/** A client that consumes a topic, and writes its output in transactions. */
 public interface Processor {
     /**
      * Reads a topic as a member of a group, and writes the function's output for each record exactly once. Returns when

@@ -22,8 +22,8 @@ final class ProducerWorkload implements WorkloadClient {
     private static final int KEYS = 40;
     private static final int MAX_PADDING = 600;
     /**
-     * The delivery timeout of the odd-numbered lanes. It is shorter than most faults, so that some sends have an
-     * unknown outcome.
+     * The delivery timeout of the producers with an odd number. It is shorter than most faults, so that some sends have
+     * an unknown outcome.
      */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(3);
 

@@ -91,7 +91,8 @@ public final class TransactionWorkload implements WorkloadClient {
             try {
                 predecessor.commit();
             } catch (RaftlogException expected) {
-                // If the commit had an effect anyway, the checker reports an aborted read.
+                // A fenced producer's commit must fail. If it had an effect anyway, the checker reports an aborted
+                // read.
             } finally {
                 predecessor.abandon();
             }
@@ -141,7 +142,10 @@ public final class TransactionWorkload implements WorkloadClient {
         }
     }
 
-    /** @param details the error, if any. Without an error, the checker treats the abort as intentional */
+    /**
+     * @param details the error that ended the transaction, if any. Without an error, the checker treats the abort as
+     *     intentional
+     */
     private void neverCommitted(long process, EventPayload request, Details details) {
         journal.recorder().fail(process, "txn", request, details);
         journal.counters().refused();

@@ -30,7 +30,7 @@ public record VerifyResult(
         List<String> vacuous,
         String report) {
     /**
-     * @param acknowledged the sends that were acknowledged
+     * @param acknowledged the number of sends that were acknowledged
      * @param deduplicated the sends whose retry the broker recognized as a duplicate
      * @param succeeded the operations of any kind that succeeded
      * @param refused operations that certainly did not happen
@@ -55,9 +55,7 @@ public record VerifyResult(
             double recoverySeconds,
             String problem) {}
 
-    /**
-     * @param compared partitions whose replicas were compared byte by byte
-     */
+    /** @param compared the number of partitions whose replicas were compared byte by byte */
     public record Replicas(int compared, long bytes, int differences) {}
 
     public boolean passed() {

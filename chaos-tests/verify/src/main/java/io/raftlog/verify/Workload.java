@@ -22,7 +22,7 @@ final class Workload implements AutoCloseable {
     /** How long the clients may take to stop. It must be longer than any timeout of a client. */
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(90);
 
-    /** The timeout for each stage of the ramp-up. */
+    /** How long the workload waits for one second's worth of sends to be acknowledged. */
     private static final Duration STAGE_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);

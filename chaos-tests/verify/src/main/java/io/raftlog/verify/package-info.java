@@ -4,7 +4,7 @@
  * <pre>
  * Schedule ──► Nemesis ──► faults                    one seed decides kind, node, time and duration of each fault,
  *                 │                                  relative to the observed state of the cluster
- * Workload: lanes, pollers, members, end reads ──► HistoryRecorder ──► checker ─┐
+ * Workload: producers, consumers, and the like ──► HistoryRecorder ──► checker ─┐
  * nodes' logs ──► what no fault explains ───────────────┘                       │
  * Afterward: heal all, restart all, read all, compare replicas' files ──────────┴─► VerifyResult ──► ReportFolder
  * </pre>

@@ -60,7 +60,7 @@ public final class Rides {
             return newest.get(id);
         }
 
-        /** How many drivers or customers were in a district in the 30 seconds before {@code nowMs}. */
+        /** How many of this view's drivers or customers were in a district in the 30 seconds before {@code nowMs}. */
         long in(String district, long nowMs) {
             return newest.values().stream()
                     .filter(position -> position.atMs > nowMs - WINDOW.toMillis())

@@ -44,7 +44,7 @@ final class Await {
 
     /**
      * Waits for a response from the cluster, and rethrows the client's exception if the call fails. The client's own
-     * timeout is shorter than this wait.
+     * timeout is shorter than this wait, so a slow call normally fails with the client's exception.
      */
     static <T> T get(CompletableFuture<T> future) {
         try {

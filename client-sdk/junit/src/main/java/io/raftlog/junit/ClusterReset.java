@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 /**
  * Deletes every topic and every consumer group of a healthy cluster.
  *
- * <p>A node's copy of the metadata may miss a topic that was just created. The deletion is therefore repeated until no
- * node hosts a replica.
+ * <p>The list of topics comes from one node's copy of the metadata, which may lack a topic that was just created. The
+ * deletion is therefore repeated until no node hosts a replica.
  */
 final class ClusterReset {
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(5);

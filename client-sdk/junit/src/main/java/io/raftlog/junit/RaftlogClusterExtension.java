@@ -108,7 +108,10 @@ final class RaftlogClusterExtension
                 .ifPresent(ClusterLease::end);
     }
 
-    /** The clusters are kept in the root context's store, so that JUnit closes them after the last test. */
+    /**
+     * Returns the clusters that are reset after each test. They are kept in the root context's store, so that JUnit
+     * closes them after the last test.
+     */
     private static Clusters resetting(ExtensionContext context) {
         return context.getRoot()
                 .getStore(NAMESPACE)

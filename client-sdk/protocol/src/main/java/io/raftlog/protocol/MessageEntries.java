@@ -15,7 +15,7 @@ public final class MessageEntries {
     private MessageEntries() {}
 
     /**
-     * @param max counting stops above this number
+     * @param max counting stops as soon as the count exceeds this number
      * @throws IOException if the bytes are not a message
      */
     public static int count(CodedInputStream in, Descriptor type, int max) throws IOException {

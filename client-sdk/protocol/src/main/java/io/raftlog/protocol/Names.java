@@ -6,9 +6,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Validates names and ids by Kafka's rules, and escapes them for display. A topic name is limited to a few ASCII
- * characters. The id of a group, a member, a client or a transactional producer is any text that Kafka's protocol can
- * carry.
+ * Validates names and ids by Kafka's rules, and escapes them for display. A topic name may contain only ASCII letters,
+ * digits, dots, underscores and hyphens. The id of a group, a member, a client or a transactional producer is any text
+ * that Kafka's protocol can carry.
  */
 public final class Names {
     public static final int MAX_LENGTH = 249;

@@ -58,9 +58,9 @@ final class BoundedOutput extends OutputStream {
             throw limitExceeded();
         }
         if (bytes > array.length - size) {
-            // A large array grows to twice its used size instead of twice its capacity. This saves memory when a codec
-            // uses the array as a sliding window, because the codec discards old bytes and needs room for only one more
-            // block.
+            // A large array grows to twice its used size instead of twice its capacity. The two differ when a codec
+            // uses the array as a sliding window and discards old bytes. Such a codec needs room for only one more
+            // block, so doubling the capacity would waste memory.
             long doubled = Math.max(MIN_CAPACITY, 2L * (array.length < LARGE_BYTES ? array.length : size));
             array = Arrays.copyOf(array, (int) Math.min(maxBytes, Math.max(doubled, (long) size + bytes)));
         }

@@ -28,7 +28,7 @@ public record CodecAndLevel(CompressionCodec codec, int level) {
     public boolean isSlow() {
         return switch (codec) {
             case NONE, SNAPPY -> false;
-            // zlib's default, -1, means 6.
+            // Compare with 6, because zlib's default level is given as -1 but means level 6.
             case GZIP -> level > 6;
             // Any level except the default selects the slow LZ4 HC compressor.
             case LZ4 -> level != of(codec).level;

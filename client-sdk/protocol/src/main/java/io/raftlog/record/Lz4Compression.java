@@ -142,7 +142,8 @@ final class Lz4Compression extends Compression {
         try {
             target.advance(decompressor.decompress(source, at, length, target.array(), target.size(), room));
         } catch (LZ4Exception e) {
-            // The library does not distinguish a malformed block from an output buffer that is too small.
+            // The library does not distinguish a malformed block from an output buffer that is too small. If the size
+            // limit made the buffer smaller than a valid block may need, report that the limit is exceeded.
             throw room < largest
                     ? target.limitExceeded()
                     : new CorruptBatchException(

@@ -260,7 +260,7 @@ public final class RecordBatch {
         };
     }
 
-    /** As {@link #buffer}, but with access to the array, if there is one. */
+    /** Like {@link #buffer}, but not read-only, so that the caller can access the backing array, if there is one. */
     ByteBuffer bytes() {
         return bytes.duplicate();
     }

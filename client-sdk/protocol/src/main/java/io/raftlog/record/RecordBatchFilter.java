@@ -46,7 +46,8 @@ public final class RecordBatchFilter {
      * @param changed whether the batch differs from the original
      * @param rewritten the new batch; empty if it did not change, or no record remains
      * @param tombstonesKept whether tombstones remain
-     * @param deleteHorizonMs the horizon of the new batch; -1 for none
+     * @param deleteHorizonMs the delete horizon of the new batch, after which its tombstones may be removed; -1 for
+     *     none
      */
     public record Filtered(
             int kept, boolean changed, Optional<RecordBatch> rewritten, boolean tombstonesKept, long deleteHorizonMs) {
@@ -129,8 +130,8 @@ public final class RecordBatchFilter {
         }
         Optional<RecordBatch> rewritten = encode(getsHorizon);
         if (rewritten.isEmpty() && getsHorizon) {
-            // Setting a horizon lengthened the timestamp deltas and made the batch too large for backups and readers.
-            // So the batch is filtered again, and keeps its tombstones without a horizon.
+            // Setting a delete horizon lengthened the timestamp deltas and made the batch too large for backups and
+            // readers. So the batch is filtered again, and keeps its tombstones without a horizon.
             tombstonesKept = false;
             return result();
         }
@@ -142,7 +143,7 @@ public final class RecordBatchFilter {
         return new Filtered(count, true, rewritten, tombstonesKept, horizon);
     }
 
-    /** Encodes the retained records; empty if they fit into no batch. */
+    /** Encodes the retained records; empty if they exceed the maximum size of a batch. */
     private Optional<RecordBatch> encode(boolean getsHorizon) {
         long plainBytes = getsHorizon ? keptBytesWithHorizon : keptBytes;
         if (plainBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES) {
@@ -156,7 +157,8 @@ public final class RecordBatchFilter {
         if (encoded.isEmpty() && plainSize <= RecordBatch.MAX_BYTES) {
             return encode(NONE, false, getsHorizon);
         }
-        // If the batch is too large, gzip is tried before zstd, because not every reader supports zstd.
+        // If the batch is still too large, compress it harder. Try gzip before zstd, because not every reader supports
+        // zstd.
         for (CompressionCodec stronger : EnumSet.of(codec == ZSTD ? ZSTD : GZIP, ZSTD)) {
             if (encoded.isEmpty() && codec != NONE) {
                 encoded = encode(stronger, true, getsHorizon);
@@ -168,7 +170,7 @@ public final class RecordBatchFilter {
     /**
      * Encodes the retained records with one codec; empty if the batch is too large.
      *
-     * @param best whether to use the codec's highest level instead of its default
+     * @param best whether to use the codec's highest compression level instead of its default
      */
     private Optional<RecordBatch> encode(CompressionCodec codec, boolean best, boolean getsHorizon) {
         long baseTimestamp = getsHorizon ? newHorizonMs : batch.baseTimestamp();

@@ -326,8 +326,8 @@ public final class RecordBatchValidator {
                     errors));
         }
         CodecAndLevel target = rules.compression().orElse(CodecAndLevel.of(batch.compression()));
-        // Only the transactional bit is kept. A delete horizon set by a producer would let compaction remove tombstones
-        // too early.
+        // Of the producer's attribute flags, keep only the transactional bit. In particular, its delete horizon flag
+        // would let compaction remove tombstones too early.
         int attributes = (batch.attributes() & BatchLayout.TRANSACTIONAL_BIT)
                 | target.codec().id();
         if (target.codec() != batch.compression()) {
@@ -386,7 +386,9 @@ public final class RecordBatchValidator {
                 : seal(out.toBuffer().put(0, batch.buffer(), 0, RecordBatch.HEADER_BYTES), attributes, maxTimestamp);
     }
 
-    /** Returns the number of bytes written. */
+    /**
+     * Writes the batch's records to {@code out} with consecutive offset deltas. Returns the number of bytes written.
+     */
     private long copyRecords(OutputStream out) throws IOException {
         byte[] scratch = new byte[4096];
         long written = 0;

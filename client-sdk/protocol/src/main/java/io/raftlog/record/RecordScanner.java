@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread.
  */
 public final class RecordScanner implements AutoCloseable {
-    /** The longest key that {@link #key} returns unchanged. */
+    /**
+     * The longest key that {@link #key} returns unchanged. A longer key is represented by its SHA-256 digest, padded
+     * with zeros.
+     */
     static final int MAX_KEY_BYTES = 64 << 10;
 
     private final RecordBatch batch;

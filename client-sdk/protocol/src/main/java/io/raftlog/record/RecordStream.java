@@ -165,7 +165,8 @@ final class RecordStream implements AutoCloseable {
     }
 
     /**
-     * Returns how many of the {@code wanted} bytes are already decompressed and can be read. The result is at least 1.
+     * Returns how many of the {@code wanted} bytes are already decompressed and can be read. The result is at least 1,
+     * because the method throws if the records have ended.
      */
     private int available(int wanted) {
         if (atEnd()) {

@@ -34,8 +34,8 @@ public final class AppendOrder {
     private static final int QUIET_TICKS = 5;
 
     /**
-     * A fence lasts at most five seconds from the first error response, so that a producer without backoff is not
-     * fenced forever.
+     * The longest time that a fence lasts after the first error response, in ticks (five seconds). Without this limit,
+     * a producer that never backs off would stay fenced forever.
      */
     private static final int MAX_TICKS = 500;
 
@@ -55,8 +55,9 @@ public final class AppendOrder {
     private final Map<PartitionId, Integer> inFlight = new HashMap<>();
 
     /**
-     * Counts batches as in flight, which keeps the partition's fence in place until they complete. This is needed
-     * because batches that wait for validation may reach {@link #append} long after they were read.
+     * Counts batches as in flight, which keeps the partition's fence in place until they complete. Otherwise the fence
+     * could be lifted while a batch waits for validation, and that batch could then overtake the retry in
+     * {@link #append}.
      */
     <T> List<CompletableFuture<T>> track(PartitionId partition, List<CompletableFuture<T>> results) {
         for (CompletableFuture<T> batch : results) {
@@ -103,8 +104,8 @@ public final class AppendOrder {
     }
 
     /**
-     * Returns the error for batches that hit a fence. It must not imply an unknown outcome, because these batches were
-     * definitely not appended.
+     * Returns the error for batches that are refused because an earlier batch of the connection failed. The error must
+     * not imply an unknown outcome, because these batches were definitely not appended.
      */
     private static Refusal refusalAfter(Refusal earlier) {
         return new Refusal(
@@ -122,7 +123,8 @@ public final class AppendOrder {
     }
 
     /**
-     * Advances time and lifts expired fences. Must be called every {@link #TICK} while there are fences.
+     * Counts one tick, and lifts the expired fences, so that their partitions accept this connection's batches again.
+     * Must be called every {@link #TICK} while there are fences.
      *
      * @param quiet whether the client is really idle: reading from the connection is not paused, and no request is
      *     arriving

@@ -44,7 +44,10 @@ public final class BatchValidation {
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-    /** A codec thread decompresses a batch to at most this multiple of its size, clamped to the two bounds below. */
+    /**
+     * A codec thread decompresses a batch to at most this multiple of its compressed size. The resulting limit in bytes
+     * is clamped to the two bounds below.
+     */
     private static final long ORDINARY_RATIO = 32;
 
     private static final int MIN_ORDINARY_BYTES = 128 << 10;
@@ -177,7 +180,8 @@ public final class BatchValidation {
     }
 
     /**
-     * Validates and recompresses a batch. Returns empty if the batch is so expensive that a bulk thread must handle it.
+     * Validates and recompresses a batch. Returns empty if the batch is so expensive that a bulk thread (the pool for
+     * expensive requests) must handle it.
      */
     private static Optional<Result> rewriteIfOrdinary(ByteBuffer batch, BatchRules rules) {
         Optional<CodecAndLevel> target = RecordBatchValidator.recompression(batch, rules);

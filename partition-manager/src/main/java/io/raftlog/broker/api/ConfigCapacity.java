@@ -19,12 +19,16 @@ import java.util.function.Supplier;
 public final class ConfigCapacity {
     static final long MAX_CHARACTERS = HeapShare.CONFIGS.bytes() / Character.BYTES;
 
-    /** Up to this size, the settings of a topic or group are exempt from the limit if all their values are short. */
+    /**
+     * The settings of a topic or group are exempt from {@link #MAX_CHARACTERS} if they total at most this many
+     * characters, and no value is longer than {@link #ORDINARY_VALUE_CHARACTERS}.
+     */
     private static final long ORDINARY_CHARACTERS = 512;
 
     /**
-     * The longest value that is exempt from the cluster's size limit. Without this bound, many concurrent changes to
-     * one topic could each add a long value, because each change is checked without the others.
+     * Small settings are exempt from the cluster's size limit only if no value is longer than this. Each change is
+     * checked without the concurrent ones. So without this bound, many concurrent changes to one topic could each add a
+     * long value and still count as small.
      */
     private static final int ORDINARY_VALUE_CHARACTERS = 32;
 

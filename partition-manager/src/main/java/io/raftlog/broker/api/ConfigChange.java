@@ -45,7 +45,7 @@ public record ConfigChange(List<Operation> operations, boolean replacesAll) {
         }
     }
 
-    /** Whether the result depends on the current configs. */
+    /** Whether the current configs must be known to work out what this change sets and removes. */
     boolean isRelative() {
         return replacesAll
                 || operations.stream()

@@ -30,7 +30,10 @@ import org.apache.kafka.common.config.ConfigDef;
  * <p>Thread-safe.
  */
 public final class ConfigHandler {
-    /** Limits the size of a response. Even a group that does not exist is described, with its default settings. */
+    /**
+     * Limits the size of a response. The number of existing groups is no bound, because even a group that does not
+     * exist is described, with its default settings.
+     */
     private static final int MAX_DESCRIBED_GROUPS = 2_000;
 
     private static final ConfigDef TOPIC_DEFINITIONS = TopicConfigs.definitions();
@@ -41,7 +44,7 @@ public final class ConfigHandler {
     private final GroupSettings settings;
     private final ConfigCapacity capacity;
 
-    /** @param capacity must be the same instance that {@code topics} uses */
+    /** @param capacity limits the memory of all configs; must be the same instance that {@code topics} uses */
     public ConfigHandler(
             Api api, MetadataAccess metadata, TopicHandler topics, GroupSettings settings, ConfigCapacity capacity) {
         this.api = api;

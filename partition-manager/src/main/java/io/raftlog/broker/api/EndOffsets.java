@@ -25,7 +25,7 @@ final class EndOffsets {
         this.leaders = leaders;
     }
 
-    /** Returns a cached end offset if it is at least {@code offset}, and otherwise the current one. */
+    /** Returns the partition's cached end offset if it is at least {@code offset}. Otherwise queries the leader. */
     CompletableFuture<Long> atLeast(PartitionId partition, long offset, long metadataVersion) {
         return latest.updateAndGet(cache -> cache.version < metadataVersion ? new Cache(metadataVersion) : cache)
                 .atLeast(partition, offset);

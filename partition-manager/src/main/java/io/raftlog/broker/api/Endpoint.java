@@ -32,6 +32,9 @@ public interface Endpoint<Q, R> {
         return new RequestException(refusal).toFuture();
     }
 
-    /** Reports {@link Api#OK} or the first error of the response, once for each message that the client receives. */
+    /**
+     * Calls {@code result} once for each response message that the client receives. The argument is the message's first
+     * error, or {@link Api#OK}.
+     */
     void reportResult(R response, Consumer<String> result);
 }

@@ -39,8 +39,8 @@ public final class FetchHandler {
     static final int MAX_TARGETS = 5_000;
 
     /**
-     * The upper limit for {@code minBytes}. It is below the byte limit per partition. A fetch returns only whole
-     * batches, so it might never reach that byte limit exactly.
+     * The upper limit for {@code minBytes}. It is only half of the byte limit per partition: a fetch returns whole
+     * batches, so one that waited for the full limit might never be satisfied.
      */
     static final int MAX_MIN_BYTES = FetchRound.MAX_PARTITION_BYTES / 2;
 
@@ -61,7 +61,7 @@ public final class FetchHandler {
     /**
      * @param memory limits the memory for records that were read and are still being sent
      * @param maxBytes the maximum size of one response, even if the request allows more
-     * @param executor runs the further rounds of a fetch that has waited
+     * @param executor reads the partitions again when a long poll wakes up
      * @param random chooses the partition that is served first
      */
     public FetchHandler(
@@ -97,9 +97,9 @@ public final class FetchHandler {
     }
 
     /**
-     * Returns whether this node's response size limit is lower than the limits in the request. In that case the client
-     * does not expect partitions to be left out. It might always list them in the same order, which would starve the
-     * last ones.
+     * Returns whether this node's response size limit is lower than the limits in the request. If so, the fetch must
+     * start at a random partition. The client does not expect partitions to be left out, so it might always list them
+     * in the same order, which would starve the last ones.
      */
     private boolean isLimitedByNode(FetchRequest request) {
         long requested = request.targets().stream()
@@ -205,7 +205,8 @@ public final class FetchHandler {
                 request.isolation());
         CompletableFuture<FetchReply<B>> reply =
                 new PendingFetch<>(bounded, order, routing, delivery, executor).start(timer);
-        // Return the original future, not a dependent one, because the caller cancels it.
+        // Return the original future, not a dependent one, because the caller's cancellation must reach the pending
+        // fetch.
         reply.thenAccept(this::recordMetrics);
         return reply;
     }

@@ -78,7 +78,10 @@ final class FetchRound {
         return bytes;
     }
 
-    /** Whether any partition has an error, in which case the fetch returns immediately. */
+    /**
+     * Whether any partition has an error, or the request names no partition. In both cases the fetch returns
+     * immediately.
+     */
     boolean refused() {
         return refused || request.targets().isEmpty();
     }

@@ -61,8 +61,8 @@ public final class GroupHandler {
     private static final int MAX_WAIT_MS = 30_000;
 
     /**
-     * How many partitions and members one lag request may cover. If the cluster's limit on committed offsets is higher,
-     * that limit applies instead.
+     * The floor of the limit on how many partitions and members one lag request may cover. The limit is the larger of
+     * this value and the cluster's limit on committed offsets.
      */
     private static final int MIN_LAG_ROWS = 25_000;
 

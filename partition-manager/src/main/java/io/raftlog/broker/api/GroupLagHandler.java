@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the lag of a group, in records and in time, over all partitions of the topics that it reads. For a partition
- * without a committed offset, lag is measured from the log start. A group that starts anywhere else would have
- * committed its start position before reading. If the lag of any partition is unknown, the total is unknown.
+ * without a committed offset, lag is measured from the log start, because a group that starts anywhere else commits its
+ * start position before it reads. If the lag of any partition is unknown, the total is unknown.
  *
  * <p>Thread-safe.
  */
@@ -137,7 +137,7 @@ record GroupLagHandler(
                 .thenApply(PartitionLag.Builder::build);
     }
 
-    /** Adds the time between the first unprocessed record and the last record. */
+    /** Sets the time lag: the difference between the timestamps of the last record and the first unprocessed record. */
     private CompletableFuture<PartitionLag.Builder> addTimeLag(
             PartitionLag.Builder lag, PartitionId partition, long next, long end) {
         if (next >= end) {

@@ -269,7 +269,8 @@ record GroupOffsetHandler(
                                     .isEmpty())
                             .forEach(one -> transactions.fence(one.id()));
                 })
-                // If the group cannot be described, nothing is aborted, and the member's next fetch tries again.
+                // If the group cannot be described, nothing is aborted, and the member's next request for its offsets
+                // tries again.
                 .exceptionally(failure -> null);
     }
 

@@ -28,7 +28,10 @@ public final class InFlightLimit {
         this.maxNodeBytes = maxNodeBytes;
     }
 
-    /** Adds the bytes of an admitted batch of any client. {@code bytes} is negative when the batch completes. */
+    /**
+     * Adds an admitted batch, from an SDK or a Kafka client, to the node's unacknowledged bytes. When the batch
+     * completes, call this again with the negated size.
+     */
     void add(long bytes) {
         unacknowledged.addAndGet(bytes);
     }

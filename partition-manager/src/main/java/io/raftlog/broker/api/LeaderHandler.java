@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up partition leaders and live nodes for Kafka's clients. Unlike raftlog's own client, these clients rely on
- * metadata responses alone, so some responses must wait for an election.
+ * metadata responses alone, so some responses must wait until a leader is elected.
  *
  * <p>Thread-safe.
  */
@@ -65,7 +65,7 @@ public final class LeaderHandler {
      */
     private final Map<UUID, CompletableFuture<Void>> waits = new ConcurrentHashMap<>();
 
-    /** @param executor resumes requests after their wait */
+    /** @param executor runs the rest of a request that had to wait */
     public LeaderHandler(
             int nodeId,
             MetadataAccess metadata,
@@ -156,7 +156,8 @@ public final class LeaderHandler {
     }
 
     /**
-     * Waits until new partitions have their final leaders, the topic is deleted, or the timeout expires.
+     * Waits until new partitions have their final leaders, the topic is deleted, or the timeout expires. The final
+     * leader is the preferred leader, or any elected leader if the preferred node may not lead.
      *
      * <p>Kafka assigns the preferred leaders when it creates partitions, and its clients rely on that. They cache a
      * response without a leader for minutes, and with {@code acks=0} they do not notice that a leader has moved.
@@ -182,8 +183,8 @@ public final class LeaderHandler {
     }
 
     /**
-     * Returns whether the partition has its final leader. That is the preferred leader, or any other node if the
-     * preferred leader is not eligible.
+     * Returns whether the partition has its final leader. The final leader is the preferred leader or, if that node may
+     * not lead, whichever node was elected.
      */
     private boolean isSettled(NewPartition partition) {
         return partition.leader() == partition.preferred()
@@ -196,7 +197,8 @@ public final class LeaderHandler {
      * <p>A client may notice that a leader has died before this node does. If Kafka's Java client is then given the
      * dead leader again, it backs off for up to a second.
      *
-     * @param timeout ignored for a topic on which another request is already waiting
+     * @param timeout the maximum wait. If another request is already waiting for a topic, this call shares that wait
+     *     and its timeout
      */
     public CompletableFuture<Void> awaitLiveLeaders(Collection<RegisteredTopic> topics, Duration timeout) {
         CompletableFuture<Void> all = CompletableFuture.allOf(topics.stream()

@@ -59,7 +59,7 @@ public final class LeaderQueryHandler implements LeaderQueries {
     private final RequestTimer timer;
     private final Executor executor;
 
-    /** @param executor handles the queries and responses of other nodes */
+    /** @param executor handles the queries and the responses that arrive from other nodes */
     public LeaderQueryHandler(
             int self,
             Supplier<MetadataImage> metadata,

@@ -30,7 +30,7 @@ public final class ListOffsetsHandler {
 
     /**
      * The longest time that an offset search may wait in the queue. After that it fails without running, so that
-     * abandoned searches do not pile up.
+     * searches whose clients have given up do not pile up.
      */
     static final Duration MAX_QUEUE_TIME = Duration.ofSeconds(10);
 
@@ -48,7 +48,7 @@ public final class ListOffsetsHandler {
 
     /**
      * @param timeout how long a leader may take to confirm its leadership
-     * @param bulk reads and decompresses batches
+     * @param bulk the executor that reads and decompresses batches
      */
     public ListOffsetsHandler(Routing routing, Duration timeout, Executor bulk, LongSupplier nanoTime) {
         this.routing = routing;

@@ -75,7 +75,7 @@ public final class LogLevels {
         } else if (!LogLevelConfig.VALID_LOG_LEVELS.contains(operation.value())) {
             throw invalidConfig(operation.value() + " is not one of " + new TreeSet<>(LogLevelConfig.VALID_LOG_LEVELS));
         }
-        // Map FATAL to ERROR: Logback has no FATAL, and OFF would hide the Ratis errors on which a node halts (see
+        // Logback has no FATAL, so use ERROR. Using OFF instead would hide the Ratis errors on which a node halts (see
         // RatisErrors).
         return LogLevelConfig.FATAL_LOG_LEVEL.equals(operation.value())
                 ? Level.ERROR

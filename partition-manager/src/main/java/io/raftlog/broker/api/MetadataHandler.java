@@ -65,7 +65,10 @@ public final class MetadataHandler {
         return metadata.freshImage();
     }
 
-    /** See {@link MetadataAccess#imageWith}. */
+    /**
+     * Returns the local image if it has all these topics, and otherwise a fresh one; see
+     * {@link MetadataAccess#imageWith}.
+     */
     public CompletableFuture<MetadataImage> imageWith(Collection<String> topics) {
         return metadata.imageWith(topics);
     }
@@ -109,7 +112,7 @@ public final class MetadataHandler {
         return describe(request, Runnable::run);
     }
 
-    /** @param executor builds the response, whose size depends on the cluster */
+    /** @param executor builds the response, which can be slow in a large cluster */
     public CompletableFuture<GetMetadataResponse> describe(GetMetadataRequest request, Executor executor) {
         List<String> names = request.getTopicsList();
         if (names.size() > MAX_TOPIC_NAMES) {

@@ -102,7 +102,10 @@ public final class PendingAppends {
                 : results;
     }
 
-    /** @param leader the future that these batches wait for, unless they queue behind earlier batches */
+    /**
+     * @param leader completes when the wait for a leader ends. It is ignored if earlier batches are queued: these
+     *     batches then follow those
+     */
     private List<CompletableFuture<AppendResult>> enqueue(
             LocalPartition partition, List<ByteBuffer> batches, Append append, CompletableFuture<Void> leader) {
         CompletableFuture<List<CompletableFuture<AppendResult>>> appended = tails.compute(

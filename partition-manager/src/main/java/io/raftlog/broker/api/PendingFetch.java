@@ -10,7 +10,7 @@ import java.util.function.Function;
 
 /**
  * A fetch in progress. If a {@link FetchRound} finds too few bytes, the fetch waits for a high watermark to advance and
- * runs another round. Records are read only once there are enough.
+ * runs another round. No records are read until enough bytes are available or the wait is over.
  *
  * <p>Rounds run one at a time on the executor. A high watermark, the timer or a cancellation may end the wait from any
  * thread.

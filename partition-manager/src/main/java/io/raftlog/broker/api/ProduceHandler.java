@@ -33,8 +33,8 @@ import java.util.stream.IntStream;
 /**
  * Appends record batches. Every batch is validated before it is proposed.
  *
- * <p>Thread-safe. If one thread submits the batches of a connection or an SDK producer, each partition receives them in
- * the order of submission.
+ * <p>Thread-safe. If all batches of a connection, or of an SDK producer, are submitted by one thread, each partition
+ * receives them in the order of submission.
  */
 public final class ProduceHandler {
     private static final int MAX_COPIES = 1000;
@@ -163,7 +163,8 @@ public final class ProduceHandler {
     }
 
     /**
-     * Fails batches that the {@link Api} has refused, and keeps later ones of their connection from overtaking them.
+     * Fails batches that the {@link Api} has refused, and keeps later batches of the same connection from overtaking
+     * the refused ones.
      */
     List<CompletableFuture<Appended>> refuse(
             PartitionId id, List<ByteBuffer> batches, AppendOrder order, Refusal refusal) {
@@ -242,7 +243,7 @@ public final class ProduceHandler {
 
     /**
      * Throws unless the batch was appended. DUPLICATE_TOO_OLD counts as appended: a partition remembers only a
-     * producer's newest batches, so the older batches of a retry get this error.
+     * producer's newest batches, so a retried batch that was appended before those gets this error.
      */
     private static void requireCopied(CompletableFuture<Appended> result) {
         try {
@@ -261,7 +262,7 @@ public final class ProduceHandler {
 
     /**
      * Returns the connection's {@link AppendOrder}, or an empty one if all batches have sequence numbers. Sequence
-     * numbers already preserve the order, so a fence would only delay retries.
+     * numbers already preserve the order, so fencing the partition after a failed batch would only delay retries.
      */
     private static AppendOrder fencesFor(List<ByteBuffer> batches, AppendOrder order) {
         return batches.stream().allMatch(batch -> matches(batch, header -> header.producerId() >= 0))
@@ -337,7 +338,8 @@ public final class ProduceHandler {
                         .status()
                         .filter(PartitionReplica.Status::leader)
                         .isPresent());
-        // Use cluster time, so that a wrong clock on this node cannot make it refuse all records.
+        // Check the records' timestamps against the cluster's time, so that a wrong clock on this node cannot make it
+        // refuse all records.
         BatchRules rules = routing.image()
                 .topic(id.topicId())
                 .map(topic -> topic.batchRules(clock.millis(), clock.laterMillis()))

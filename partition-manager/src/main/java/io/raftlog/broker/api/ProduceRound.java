@@ -48,7 +48,10 @@ public final class ProduceRound {
             return append.result();
         }
 
-        /** Adds the partitions to the transaction, or verifies that the producer has added them. */
+        /**
+         * With transaction protocol version 2, adds the round's partitions to the transaction. With the older protocol,
+         * verifies that the producer has added them.
+         */
         private void resolveTransaction(String id) {
             if (producer != null && transactionV2) {
                 gate.enlist(id, producer.producerId(), producer.producerEpoch(), partitions);
@@ -118,7 +121,7 @@ public final class ProduceRound {
         }
     }
 
-    /** Fails all batches, and keeps later ones of the connection from overtaking them. */
+    /** Fails all batches, and keeps later batches of the same connection from overtaking their retries. */
     public void refuse(Refusal refusal) {
         appends.forEach((id, batches) -> complete(id, batches, handler.refuse(id, buffers(batches), order, refusal)));
     }
@@ -156,8 +159,9 @@ public final class ProduceRound {
     }
 
     /**
-     * Converts UNKNOWN_PRODUCER into a retriable error, and makes the partition accept the retry. Kafka accepts any
-     * sequence number from an unknown producer, and some clients cannot recover from UNKNOWN_PRODUCER_ID.
+     * Converts UNKNOWN_PRODUCER into a retriable error, and makes the partition accept the retry. Some clients cannot
+     * recover from UNKNOWN_PRODUCER_ID, and rely on Kafka's behavior of accepting any sequence number from an unknown
+     * producer.
      */
     private RequestException resumable(PartitionId id, Append append, RequestException failure) {
         if (failure.code() != ErrorCode.UNKNOWN_PRODUCER) {

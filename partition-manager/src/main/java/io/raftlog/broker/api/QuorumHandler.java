@@ -42,7 +42,10 @@ public record QuorumHandler(
                 .handle((quorum, failure) -> Optional.ofNullable(quorum).filter(known -> known.getLeaderId() != 0));
     }
 
-    /** Returns this node's view of the quorum, which has no leader unless this node leads the metadata group. */
+    /**
+     * Describes the metadata quorum from this node's own state. Only the metadata leader can do so; on any other node,
+     * the result names no leader.
+     */
     private MetadataQuorum local() {
         MetadataQuorum.Builder quorum = MetadataQuorum.newBuilder();
         status.get().filter(RaftGroupStatus::leader).ifPresent(group -> {

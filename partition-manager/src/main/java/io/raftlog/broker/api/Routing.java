@@ -115,8 +115,8 @@ public final class Routing {
     }
 
     /**
-     * The leader to redirect clients to. Empty while the local replica knows no leader. Peer heartbeats are ignored in
-     * that case, because they may still name a leader that has just died.
+     * The leader to redirect clients to. Empty while the local replica knows no leader. There is no fallback to the
+     * leader named in other nodes' heartbeats, because that leader may have just died.
      */
     private Optional<LeaderRedirect> redirect(PartitionId id) {
         if (find(id).flatMap(LocalPartition::status)

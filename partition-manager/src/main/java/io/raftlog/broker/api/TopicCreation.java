@@ -91,7 +91,8 @@ public final class TopicCreation {
     /** Fails if the name is invalid, is in use, or collides with the name of an existing topic. */
     private CompletableFuture<Void> requireFreeName(String name) {
         MetadataImage image = metadata.image();
-        // Confirm a collision with a fresh image, because the local image may still contain a deleted topic.
+        // If the name collides, check again in a fresh image, because the local image may still contain a deleted
+        // topic.
         return (collidingTopic(name, image).isPresent()
                         ? metadata.freshImage()
                         : CompletableFuture.completedFuture(image))
@@ -122,7 +123,8 @@ public final class TopicCreation {
     /**
      * Creates a topic. This method authorizes the caller itself, because some requests create topics as a side effect.
      *
-     * @param topic evaluated only for a free name, so that an error in the name is reported first, as in Kafka
+     * @param topic called only if the name is valid and not in use, so that an error in the name is reported first, as
+     *     in Kafka
      * @param leaderWait the time that is left to wait for leaders; empty if the client does not wait
      */
     public CompletableFuture<TopicInfo> create(
@@ -169,7 +171,7 @@ public final class TopicCreation {
     }
 
     /**
-     * Increases a topic's partition count to {@code count}. This changes the partition of most keys.
+     * Increases a topic's partition count to {@code count}. Most record keys then hash to a different partition.
      *
      * @param image a fresh image
      * @param assignments the nodes of each new partition; null to let the cluster choose

@@ -152,11 +152,11 @@ public final class TopicHandler {
         });
     }
 
-    /** Returns the deleted topic. Each node deletes the records as soon as it sees the change. */
+    /** Deletes a topic, and returns it. Each node deletes the records as soon as it sees the change. */
     public CompletableFuture<RegisteredTopic> delete(String name, boolean dryRun) {
-        // A stale image may still have a deleted topic of this name. Deleting that old topic would succeed but leave a
-        // recreated topic in place, so a barrier entry updates the image first. The barrier is proposed directly,
-        // because freshImage() is rate-limited.
+        // Update the image with a barrier entry first. If the topic was deleted and recreated, a stale image may still
+        // have the old one. Deleting that would report success, but leave the new topic in place. The barrier is
+        // proposed directly, because freshImage() is rate-limited.
         return metadata.topic(name)
                 .thenCompose(known -> metadata.change(Commands.barrier()))
                 .thenCompose(image -> delete(metadata.requireTopic(name, image), dryRun));

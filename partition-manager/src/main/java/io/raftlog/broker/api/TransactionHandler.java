@@ -41,7 +41,10 @@ public final class TransactionHandler {
     private final MetadataAccess metadata;
     private final InstantSource clock;
 
-    /** @param coordinatorEpoch throws {@link RequestException} unless this node is the coordinator */
+    /**
+     * @param coordinatorEpoch returns the coordinator's epoch; throws {@link RequestException} unless this node is the
+     *     coordinator
+     */
     public TransactionHandler(
             TransactionCoordinator coordinator,
             LongSupplier coordinatorEpoch,
@@ -54,8 +57,8 @@ public final class TransactionHandler {
     }
 
     /**
-     * Begins a transaction. A request without partitions only aborts the member's previous transaction, and does not
-     * open a new one.
+     * Begins a transaction. A request without partitions only aborts the previous transaction of the calling group
+     * member, and does not open a new one.
      */
     public CompletableFuture<BeginTransactionResponse> begin(BeginTransactionRequest request) {
         String id = transactionalId(request);
@@ -152,7 +155,7 @@ public final class TransactionHandler {
     /**
      * Ensures, before a TxnOffsetCommit, that the producer's transaction includes offsets.
      *
-     * @param add whether to add the offsets to the transaction, or to verify that the producer has added them
+     * @param add true to add the offsets to the transaction; false to only verify that the producer has added them
      */
     public CompletableFuture<Void> includeOffsets(TransactionalProducer producer, boolean add) {
         requireCoordinator(producer);
@@ -181,7 +184,9 @@ public final class TransactionHandler {
         return coordinator.abort(producerId, epoch, partition);
     }
 
-    /** Returns the coordinator's epoch. Throws on other nodes. */
+    /**
+     * Returns the coordinator's epoch. Throws if this node is not the coordinator, or if the transactional id is empty.
+     */
     private long requireCoordinator(TransactionalProducer producer) {
         requireId(producer);
         return coordinatorEpoch.getAsLong();

@@ -108,8 +108,8 @@ public final class MetadataAccess {
     }
 
     /**
-     * Returns the local image if it is sufficient, and a fresh image otherwise. Falls back to the local image if the
-     * metadata group is unavailable.
+     * Returns this node's current image if it passes the test {@code sufficient}, and otherwise the result of
+     * {@link #freshImage}. Falls back to the local image if the metadata group is unavailable.
      */
     public CompletableFuture<MetadataImage> imageWhere(Predicate<MetadataImage> sufficient) {
         MetadataImage image = image();
@@ -189,13 +189,15 @@ public final class MetadataAccess {
                                 executor));
     }
 
-    /** @param dryRun whether to apply the command only to a private copy of a fresh image */
+    /**
+     * @param dryRun whether to skip the proposal, and only apply the command to a private copy of the latest metadata
+     */
     public CompletableFuture<MetadataImage> change(Command command, boolean dryRun) {
         if (!dryRun) {
             return change(command);
         }
-        // A dry run visits all topics. Dry runs are submitted to the executor one at a time, so that thousands of them
-        // do not delay fetches.
+        // A dry run is expensive, because it visits all topics. Submit dry runs to the executor one at a time, so that
+        // thousands of them do not delay the fetches that share it.
         return freshImage()
                 .thenCompose(image -> dryRuns.supply(this, () -> {
                     var state = new MetadataState(image);

@@ -89,7 +89,7 @@ final class AddressSettings {
      * The advertised address of a client listener; empty to advertise the bound address.
      *
      * @param set the advertised address that was configured for the listener, if any
-     * @param listen the bind address, from {@code key}; port 0 is any free port
+     * @param listen the bind address, which the configuration key {@code key} sets; port 0 means any free port
      */
     private Optional<NodeAddress> advertised(
             Optional<NodeAddress> set,

@@ -68,7 +68,10 @@ public final class ConfigKeys {
     private static final int KIB = 1024;
     private static final int MIB = 1024 * KIB;
 
-    /** Internal keys are for tests and troubleshooting, and are left out of the reference. */
+    /**
+     * The definitions of all keys. Those defined as internal are for tests and troubleshooting, and are left out of the
+     * configuration reference.
+     */
     public static final ConfigDef DEFINITIONS = GroupConfigKeys.addTo(new ConfigDef()
             .define(
                     CLUSTER_ID,

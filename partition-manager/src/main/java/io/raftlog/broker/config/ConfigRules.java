@@ -57,7 +57,7 @@ final class ConfigRules {
         });
     }
 
-    /** An address that others connect to, or empty. */
+    /** Returns a validator that accepts an address that others can connect to, or an empty value. */
     static ConfigDef.Validator dialableAddressOrNone() {
         return rule("host:port", value -> {
             if (!value.isEmpty()) {

@@ -15,11 +15,11 @@ public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter
     public static final Duration TICK = Duration.ofMillis(25);
 
     /**
-     * Raft entries from a dead leader may still be in the receive buffers after its connection has closed. This delay
-     * lets them arrive.
+     * Raft entries from a dead leader may still be in the receive buffers after its connection has closed. The failover
+     * lets them arrive by waiting until the replica's log has been unchanged for this long.
      */
     private static final long SETTLE_MS = 20;
-    /** This timeout is longer than a typical election. */
+    /** This timeout is longer than a typical election, so that a retry rarely interrupts one. */
     private static final long ELECTION_TIMEOUT_MS = 400;
 
     private static final long PRE_VOTE_BACKOFF_MS = 50;

@@ -72,7 +72,8 @@ public record NodeConfig(
     public record KafkaListenerConfig(List<Listener> listeners, boolean createsTopics, int maxRequestBytes) {}
 
     /**
-     * One port for Kafka clients. Its clients are told the addresses of the other nodes' listeners with the same name.
+     * One port for Kafka clients. For each other node, its clients are given the address of the listener that has the
+     * same name as this one.
      *
      * @param listen the bind address; the port may be 0
      * @param advertised the address advertised to clients; empty: the bound address

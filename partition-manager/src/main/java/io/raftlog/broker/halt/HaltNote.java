@@ -80,8 +80,8 @@ public record HaltNote(
         if (chain(failure).stream().anyMatch(NewerCommandException.class::isInstance)) {
             return ErrorCode.VERSION_TOO_OLD;
         }
-        // Check for an inapplicable entry first: a codec that cannot read an entry may throw an IOException although
-        // the disk is fine.
+        // Check for an inapplicable entry before checking for a disk error: a codec that cannot read an entry may throw
+        // an IOException although the disk is fine.
         if (chain(failure).stream().anyMatch(InapplicableEntryException.class::isInstance)) {
             return ErrorCode.ENTRY_INAPPLICABLE;
         }

@@ -40,7 +40,7 @@ public final class NotedHalt implements FailStop {
                 Thread recorder = DaemonThreads.start("raftlog-halt", () -> record(group, reason, cause));
                 recorder.join(RECORD_TIMEOUT_MS);
             } else {
-                // Another thread is already recording its reason and will halt the process.
+                // Another thread is already halting the process. Give it time to record its reason.
                 TimeUnit.MILLISECONDS.sleep(2 * RECORD_TIMEOUT_MS);
             }
         } catch (InterruptedException e) {

@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
  */
 final class GroupMeters {
     /**
-     * Limits the number of time series. Only this many lags are reported, starting with the largest. Rebalances are
-     * reported for this many groups, starting with the most recently rebalanced.
+     * Limits the number of time series. At most this many lags are reported: the largest ones. Rebalances are reported
+     * for at most this many groups: those that rebalanced most recently.
      */
     private static final int MAX_SERIES = 1_000;
 

@@ -24,15 +24,18 @@ public final class GroupNames {
     /** The instance that this process uses for its log output. */
     public static final GroupNames LOG = new GroupNames();
 
-    /** How many deleted topics keep their names. Log lines can still mention a topic after its deletion. */
+    /**
+     * The number of deleted topics whose names are remembered, because log lines can still mention a topic after its
+     * deletion.
+     */
     static final int MAX_DELETED = 1_000;
 
-    /** Ratis abbreviates a group id to its last 48 bits. */
+    /** The mask for a short id: Ratis abbreviates a group id to its last 48 bits. */
     private static final long SHORT_ID_BITS = 0xFFFF_FFFF_FFFFL;
 
     /**
-     * Matches Ratis' short id, or a UUID with an optional partition number. A UUID in a path or in parentheses is kept,
-     * so that paths stay valid and a line can show both the name and the id.
+     * Matches the ids to replace with names: Ratis' short id, or a UUID with an optional partition number. A UUID in a
+     * path or in parentheses does not match, so that paths stay valid and a line can show both the name and the id.
      */
     private static final Pattern ID = Pattern.compile("group-([0-9A-F]{12})"
             + "|(?<![/(])([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})(?:/([0-9]{1,9})(?![0-9]))?");
@@ -81,7 +84,10 @@ public final class GroupNames {
                 : topic(PartitionId.toTopicId(id)).flatMap(topic -> nameIn(topic, id.getLeastSignificantBits()));
     }
 
-    /** A short id has only 16 bits of the topic id, so it may fit several partitions. All of them are named. */
+    /**
+     * Looks up a group id that Ratis has abbreviated. Such an id keeps only 16 bits of the topic id, so it may match
+     * several partitions. The result names all of them.
+     */
     private Optional<String> nameOfShortId(long id) {
         if (metadataGroup != null && (metadataGroup.getLeastSignificantBits() & SHORT_ID_BITS) == id) {
             return Optional.of("metadata");
@@ -95,7 +101,10 @@ public final class GroupNames {
                 .filter(names -> !names.isEmpty());
     }
 
-    /** The last 32 bits of a group id are the partition number plus one; see {@link PartitionId#asUuid}. */
+    /**
+     * Returns the name of a partition's Raft group, as {@code topic/0}. The last 32 bits of the group's id are the
+     * partition number plus one; see {@link PartitionId#asUuid}.
+     */
     private static Optional<String> nameIn(RegisteredTopic topic, long lowBits) {
         int partition = (int) lowBits - 1;
         return topic.hasPartition(partition) ? Optional.of(topic.name() + "/" + partition) : Optional.empty();

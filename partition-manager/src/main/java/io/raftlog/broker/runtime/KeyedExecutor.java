@@ -43,7 +43,8 @@ public final class KeyedExecutor {
                     tails.remove(key, finished);
                     finished.complete(null);
                 })
-                // Return a copy. Cancelling the stage itself would skip its action and block the key forever.
+                // Return a copy. Cancelling the original future would skip the callback above, and the key's later
+                // tasks would never start.
                 .copy();
     }
 

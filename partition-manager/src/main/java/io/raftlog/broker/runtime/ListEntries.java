@@ -5,15 +5,18 @@ package io.raftlog.broker.runtime;
  * protocol.
  */
 public final class ListEntries {
-    /** The limit on the entries of all lists in a request together. */
+    /** The maximum number of list entries in one request, summed over all its lists. */
     public static final int MAX = 100_000;
 
-    /** This many list entries are not charged, because a request's fixed overhead covers them. */
+    /**
+     * The number of list entries that add nothing to a request's memory estimate, because its fixed overhead covers
+     * them.
+     */
     public static final int FREE = 32;
 
     /**
-     * A request with up to this many list entries is admitted even if memory is exhausted, so that heartbeats and
-     * commits never wait for memory.
+     * A request whose arrays have at most this many elements in total is admitted even if memory is exhausted, so that
+     * heartbeats and offset commits never wait for memory.
      */
     public static final int CONTROL = 128;
 

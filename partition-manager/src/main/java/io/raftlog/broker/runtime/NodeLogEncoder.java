@@ -82,7 +82,7 @@ public final class NodeLogEncoder extends EncoderBase<ILoggingEvent> {
         json = format.equals("json") ? new JsonEncoder() : null;
     }
 
-    /** Sets the level with which the operator has started the node. */
+    /** Sets the log level that the node was started with. DEBUG and TRACE events below this level are rate-limited. */
     public void setConfiguredLevel(String level) {
         configuredLevel = Level.toLevel(level);
     }

@@ -48,8 +48,8 @@ public record NodeThreads(
     }
 
     /**
-     * Returns how many threads the heap share has memory for, at most one per processor. The share is sized for exactly
-     * one thread when the heap is at its minimum.
+     * Returns how many threads the heap share has memory for, at most one per processor. One thread needs as much
+     * memory as the share has at the minimum heap size.
      */
     private static int threads(HeapShare share, int processors) {
         return (int) Math.max(1, Math.min(processors, share.bytes() / share.bytes(HeapShare.MIN_HEAP)));

@@ -28,7 +28,9 @@ public final class Patterns {
      */
     private static final int MAX_TOTAL_SIZE = 2 * MAX_PROGRAM_SIZE;
 
-    /** RE2/J compiles recursively, so deeper nesting could overflow the stack. */
+    /**
+     * The maximum nesting depth of a pattern. RE2/J compiles recursively, so deeper nesting could overflow the stack.
+     */
     private static final int MAX_NESTING = 100;
 
     /** The maximum number of instructions that an operator or a group adds to a compiled pattern. */
@@ -87,7 +89,8 @@ public final class Patterns {
      * @throws PatternSyntaxException if they are too expensive; its description says why
      */
     public static void checkTotal(Stream<String> patterns) {
-        // The length counts too, because a long pattern takes time to parse even if it has few instructions.
+        // A pattern costs the larger of its length and its program size, because a long pattern takes time to parse
+        // even if it has few instructions.
         if (patterns.mapToLong(one -> Math.max(one.length(), programSize(one))).sum() > MAX_TOTAL_SIZE) {
             throw new PatternSyntaxException("together they would compile to more than " + MAX_TOTAL_SIZE
                     + " instructions; use fewer or simpler patterns");

@@ -30,7 +30,10 @@ import org.slf4j.LoggerFactory;
  */
 final class CompactionScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionScheduler.class);
-    /** The poll interval while overdue records cannot be compacted because the Raft log still refers to them. */
+    /**
+     * How often to check again when records are overdue for compaction, but must be kept because the Raft log still
+     * refers to them.
+     */
     private static final Duration RELEASE_POLL_INTERVAL = Duration.ofSeconds(1);
 
     private static final Comparator<Candidate> BY_URGENCY = Comparator.comparing(

@@ -131,7 +131,10 @@ public final class DiskSpaceGuard {
         return low;
     }
 
-    /** Returns the free space minus {@link SpaceLimits#resumeBytes}, in bytes. The result may be negative. */
+    /**
+     * Returns the free bytes beyond {@link SpaceLimits#resumeBytes}, the free space at which a full node accepts
+     * records again. The result may be negative.
+     */
     public long spare() throws IOException {
         return space.free() - limits.resumeBytes();
     }

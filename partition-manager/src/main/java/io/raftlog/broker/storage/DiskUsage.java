@@ -17,7 +17,7 @@ public interface DiskUsage {
     /** Size of the file system. */
     long total() throws IOException;
 
-    /** The file system of a directory. */
+    /** Returns the usage of the file system that contains the directory. */
     static DiskUsage of(Path directory) throws IOException {
         FileStore store = Files.getFileStore(directory);
         return new DiskUsage() {

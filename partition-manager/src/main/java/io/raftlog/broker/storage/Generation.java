@@ -50,7 +50,7 @@ public final class Generation {
     /** Whether all other nodes are refused, whatever their generation. */
     private volatile boolean isolated;
 
-    /** Whether a caller has claimed a higher generation since the last call of {@link #takeSuspicion}. */
+    /** Whether another node has claimed to be in a higher generation since the last call of {@link #takeSuspicion}. */
     private volatile boolean suspicious;
 
     private Generation(int nodeId, Disk disk, Path directory, BooleanSupplier hasData) throws IOException {
@@ -109,7 +109,10 @@ public final class Generation {
         return new RaftMember(node.getNodeId(), NodeAddress.parse(node.getRaftAddress()));
     }
 
-    /** Fails with {@link NodeStartException} when this node is fenced. Never completes otherwise. */
+    /**
+     * Fails with {@link NodeStartException} when this node is fenced because the cluster was recovered without it.
+     * Never completes otherwise.
+     */
     public CompletableFuture<Void> fenced() {
         return fenced;
     }
@@ -117,7 +120,8 @@ public final class Generation {
     /** Returns why messages from or to a node of generation {@code other} are refused; empty if they are allowed. */
     public Optional<String> refusal(long other) {
         if (other > current()) {
-            // Anybody can claim a generation, so the claim is not trusted. This node asks its peers instead.
+            // Any caller can claim a newer generation, so do not trust the claim. Only set a flag that makes this node
+            // ask its peers for their generation.
             suspicious = true;
         }
         if (isolated) {
@@ -137,8 +141,8 @@ public final class Generation {
     }
 
     /**
-     * Handles the generation that another node has reported, on a connection to that node's known address. Blocks on the
-     * disk if that generation is higher.
+     * Handles the generation that another node has reported, on a connection to that node's known address. If that
+     * generation is higher, this node joins it or is fenced, and the call blocks while that is written to disk.
      */
     public void reached(int otherNodeId, long other) {
         if (other > current()) {
@@ -185,7 +189,8 @@ public final class Generation {
     }
 
     /**
-     * Durably records a recovery order. It has no effect until it {@linkplain #begin begins} on one of the survivors.
+     * Durably records an order to recover from a lost majority. The order has no effect until it {@linkplain #begin
+     * begins} on one of the survivors.
      */
     public synchronized void prepare(RecoveryOrder order) throws IOException {
         if (isolated || order.getGeneration() <= current()) {
@@ -201,9 +206,9 @@ public final class Generation {
     }
 
     /**
-     * Durably begins the prepared recovery order. If the metadata group has a quorum, this node is in the new
-     * generation at once. Otherwise this node refuses all other nodes until the order is {@linkplain #finish finished}
-     * and the node has restarted.
+     * Begins to carry out the prepared recovery order, and records that on disk. If the metadata group still has a
+     * quorum, this node enters the new generation at once. Otherwise this node refuses all other nodes until the order
+     * is {@linkplain #finish finished} and the node has restarted.
      */
     public synchronized void begin() throws IOException {
         if (isolated || !state.hasPrepared()) {
@@ -223,7 +228,10 @@ public final class Generation {
         return now.getBegun() ? Optional.of(now.getPrepared()) : Optional.empty();
     }
 
-    /** Durably enters the generation of the prepared recovery order. */
+    /**
+     * Ends the recovery on this node: durably replaces the current generation and survivors with those in the prepared
+     * recovery order.
+     */
     public synchronized void finish() throws IOException {
         write(GenerationFile.newBuilder()
                 .setGeneration(state.getPrepared().getGeneration())

@@ -49,7 +49,7 @@ public final class LogMaintenance implements AutoCloseable {
 
     /**
      * @param clock determines the age of records
-     * @param bulk compacts large batches
+     * @param bulk the executor on which large batches are compacted
      * @param reports receives the rebuild requests for damaged replicas
      */
     public LogMaintenance(

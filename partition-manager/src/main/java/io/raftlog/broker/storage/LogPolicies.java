@@ -17,7 +17,7 @@ public final class LogPolicies {
 
     private LogPolicies() {}
 
-    /** The defaults for topic settings in a node's configuration. */
+    /** Returns the topic defaults that come from this node's configuration. */
     public static Map<String, String> nodeDefaults(NodeConfig config) {
         return Map.of(
                 TopicConfig.SEGMENT_BYTES_CONFIG,

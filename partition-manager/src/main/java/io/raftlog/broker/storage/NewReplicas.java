@@ -31,7 +31,7 @@ public final class NewReplicas {
     private static final int ID_BYTES = 2 * Long.BYTES;
 
     private final ChecksummedFile file;
-    /** The content of the file; null until it is read. */
+    /** The replicas that the file lists; null until the file is read. */
     private @Nullable Set<PartitionId> recorded;
 
     private final Set<PartitionId> neverOpened = new HashSet<>();
@@ -60,7 +60,8 @@ public final class NewReplicas {
         if (recorded == null) {
             Optional<Set<PartitionId>> before = read();
             if (before.isEmpty()) {
-                // The file is missing or damaged, so any of these replicas may have been open before.
+                // The file is missing or damaged, so any of these replicas may have been open before. None of them is
+                // added to neverOpened.
                 write(blank);
                 return;
             }
@@ -98,7 +99,7 @@ public final class NewReplicas {
         recorded = Set.copyOf(blank);
     }
 
-    /** Reads the recorded replicas; empty if the file is missing or damaged. */
+    /** Reads from the file which replicas this node has opened before; empty if the file is missing or damaged. */
     private Optional<Set<PartitionId>> read() throws IOException {
         try {
             return file.read().map(NewReplicas::decode);

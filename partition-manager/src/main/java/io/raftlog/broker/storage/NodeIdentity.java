@@ -37,7 +37,10 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
 
     static final String FILE = "node.identity";
 
-    /** Checks the directory's identity against the configuration. Creates one for an empty directory. */
+    /**
+     * Checks the directory's identity against the configuration. Writes a new identity if the directory holds no data
+     * yet.
+     */
     static NodeIdentity readOrWrite(Path directory, NodeConfig config) throws IOException, NodeStartException {
         Path file = directory.resolve(FILE);
         if (Files.exists(file)) {

@@ -98,7 +98,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         return Optional.ofNullable(serving.get(id));
     }
 
-    /** All serving replicas. */
+    /** The replicas that serve requests, which are those whose Raft group is open too. */
     Collection<PartitionReplica> replicas() {
         return List.copyOf(serving.values());
     }

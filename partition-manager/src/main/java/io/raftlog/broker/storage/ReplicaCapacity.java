@@ -41,7 +41,7 @@ public record ReplicaCapacity(int replicas, String limit) {
     /** The memory budgeted per replica, most of which is thread stacks. About 600 KiB were measured. */
     private static final long MEMORY_PER_REPLICA = 600 << 10;
 
-    /** Replicas may take half of the memory. The rest is for the heap and the page cache. */
+    /** Replicas may take half of the memory available to the node. The rest is for the heap and the page cache. */
     private static final int MEMORY_DIVISOR = 2;
 
     private static final Path CGROUPS = Path.of("/sys/fs/cgroup");

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe; one thread calls {@link #update}.
  */
 public final class ReplicaStateLimits {
-    /** The limit while there is no shortage. */
+    /** The value of a limit while the heap has enough room. */
     public static final int UNLIMITED = Integer.MAX_VALUE;
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaStateLimits.class);
@@ -67,7 +67,7 @@ public final class ReplicaStateLimits {
         this.producerLimit = maxProducers;
     }
 
-    /** @param producerLimit the lowest {@link #ownProducerLimit} of the other nodes */
+    /** @param producerLimit supplies the lowest {@link #ownProducerLimit} that the other nodes have announced */
     public void watchPeers(IntSupplier producerLimit) {
         peersProducerLimit = producerLimit;
     }
@@ -83,8 +83,8 @@ public final class ReplicaStateLimits {
     }
 
     /**
-     * The partitions that have no room on this node for more producers or aborted transactions. A node without a
-     * replica of such a partition must not add it to a transaction.
+     * The partitions that have no room on this node for more producers or aborted transactions. Heartbeats announce
+     * them, so that a node without a replica of such a partition also refuses to add it to a transaction.
      */
     public Set<PartitionId> fullPartitions() {
         return fullPartitions;
@@ -123,8 +123,9 @@ public final class ReplicaStateLimits {
     }
 
     /**
-     * @param producers the partition's producers; 0 if the transaction's producer is among them
-     * @param aborted the heap of the partition's aborted transactions, in bytes
+     * @param producers the number of producers that the partition has state for. Pass 0 if the transaction's producer
+     *     is one of them, because only a new producer is subject to the limit
+     * @param aborted the heap used by the partition's aborted transactions, in bytes
      */
     Optional<Refusal> transactionRefusal(int producers, IntSupplier aborted) {
         if (producers >= producerLimit) {
@@ -145,9 +146,10 @@ public final class ReplicaStateLimits {
     }
 
     /**
-     * Whether nodes without a replica must refuse to add a partition to transactions. Those nodes cannot tell known
-     * producers from new ones, and refuse both. So that known producers can continue at the producer limit, the
-     * threshold is an eighth higher. Only transaction markers can add producers beyond the limit.
+     * Whether a partition is so full that nodes without a replica of it must refuse to add it to transactions. Those
+     * nodes cannot tell known producers from new ones, and refuse both. The threshold is therefore an eighth above the
+     * producer limit, so that known producers can continue in a partition that is just at the limit. A partition can
+     * exceed the limit only through transaction markers.
      */
     boolean isFull(int producers, IntSupplier aborted) {
         return transactionRefusal(producers - producerLimit / 8, aborted).isPresent();
@@ -163,7 +165,7 @@ public final class ReplicaStateLimits {
                 .filter(replica -> isFull(replica.producerCount(), replica::abortedBytes))
                 .map(PartitionReplica::id)
                 .collect(Collectors.toUnmodifiableSet());
-        // Segments get half of their heap share. The other half is for their indexes.
+        // Derive the segment limit from half of the segments' heap share, because their indexes need the other half.
         int segmentLimit = fairLimit(
                 replicas.stream().mapToInt(PartitionReplica::segmentCount).toArray(),
                 HeapShare.SEGMENTS.bytes(heap) / 2 / SEGMENT_BYTES);
@@ -184,7 +186,8 @@ public final class ReplicaStateLimits {
     }
 
     /**
-     * Returns whether idle producers should expire early. Early expiry starts before any partition reaches its limit.
+     * Recomputes the producer limit from each partition's number of producers. Returns whether idle producers should
+     * expire early, which starts before any partition reaches its limit.
      */
     boolean countProducers(int[] counts) {
         long capacity = HeapShare.PRODUCERS.bytes(heap) / PRODUCER_BYTES;

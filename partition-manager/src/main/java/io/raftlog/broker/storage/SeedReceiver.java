@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Thread-safe.
  *
- * @param port completes when the Raft server has started; replicas are opened before that
+ * @param port completes when the Raft server has started; it is a future because replicas are opened before that
  */
 public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<SeedRequest, SeedResponse> method)
         implements SeedSource {

@@ -105,8 +105,8 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
     }
 
     /**
-     * Runs a read, and logs a disk failure. The receiver logs the failure too, but it also belongs in this node's log,
-     * because the faulty disk is here.
+     * Runs a read, and logs a disk failure. The node that receives the seed logs the failure too, but the faulty disk
+     * is on this node.
      */
     private static <T> T fromDisk(DiskRead<T> read) throws IOException {
         try {

@@ -9,7 +9,8 @@ package io.raftlog.broker.storage;
  * @param resumeBytes the free space at which records are accepted again; the gap to {@code writeBytes} is hysteresis
  * @param startBytes the free space below which a node does not start, because the first write to its Raft log would
  *     halt it
- * @param ballastBytes size of the file that is deleted so that the node can start
+ * @param ballastBytes the size of the ballast file, which reserves space and is deleted when the node needs that space
+ *     to start
  */
 public record SpaceLimits(long writeBytes, long resumeBytes, long startBytes, long ballastBytes) {
     private static final long MIB = 1 << 20;

@@ -57,8 +57,8 @@ public final class OrphanedTransactions {
     private final InstantSource clock;
 
     /**
-     * The transactions that were aborted because their outcome is unknown. Maps each description to the time of the
-     * abort.
+     * The transactions that were aborted because their outcome is unknown. Maps the text that reports a transaction in
+     * the node's status to the time of the abort.
      */
     private final Map<String, Instant> aborted = new ConcurrentHashMap<>();
 
@@ -150,8 +150,9 @@ public final class OrphanedTransactions {
     }
 
     /**
-     * Whether the producer id was allocated before a recovery of the metadata, or the offset was written before a
-     * recovery of the partition. A recovery shows as a large gap between leader epochs.
+     * Whether the metadata may have lost this transaction. That is possible if the producer id was allocated before a
+     * recovery of the metadata, or the offset was written before a recovery of the partition. A recovery of the
+     * partition shows as a large gap between leader epochs.
      */
     private boolean mayBeOrphan(LocalPartition partition, long producerId, long offset) {
         int epoch = partition.leadingEpoch();
@@ -172,8 +173,8 @@ public final class OrphanedTransactions {
         Outcome outcome = find(orphan)
                 .map(known -> known.outcomeOf(producerId, orphan.open().number()))
                 .orElse(Outcome.UNKNOWN);
-        // A recovery of the metadata aborts all open transactions, although a lost entry may have committed them. An
-        // abort is therefore not trusted if the producer is older than the recovery.
+        // A recovery of the metadata aborts all open transactions, although a metadata entry that was lost may have
+        // committed them. An abort is therefore not trusted if the producer is older than the recovery.
         return outcome == Outcome.ABORTED && precedesMetadataRecovery(producerId) ? Outcome.UNKNOWN : outcome;
     }
 

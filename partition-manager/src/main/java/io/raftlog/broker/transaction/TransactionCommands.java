@@ -31,10 +31,12 @@ import java.util.function.BooleanSupplier;
 public final class TransactionCommands {
 
     private static final int MAX_COMMANDS_PER_ENTRY = ForwardedCommands.MAX_TRANSACTION_CHANGES;
-    /** Bounds the retries that pile up while the metadata group has no leader. */
+    /**
+     * The maximum number of queued commands. Without it, retries would pile up while the metadata group has no leader.
+     */
     private static final int MAX_QUEUED = 10 * MAX_COMMANDS_PER_ENTRY;
 
-    /** An entry takes no more commands once it has this size. */
+    /** Commands are batched into one Raft entry until the entry has reached this size. */
     private static final int FULL_ENTRY_BYTES = 256 << 10;
 
     static final long ANY_EPOCH = 0;
@@ -138,8 +140,8 @@ public final class TransactionCommands {
             }
             coordinatorEpoch = queue.get(0).coordinatorEpoch();
             int bytes = 0;
-            // Commands of other coordinator epochs wait for a later entry. This cannot reorder the commands of one
-            // producer, because a producer waits for each response.
+            // A Raft entry holds the commands of one coordinator epoch, so commands of other epochs wait for a later
+            // entry. This cannot reorder the commands of one producer, because a producer waits for each response.
             for (Iterator<Queued> all = queue.iterator();
                     all.hasNext() && batch.size() < MAX_COMMANDS_PER_ENTRY && bytes < FULL_ENTRY_BYTES; ) {
                 Queued one = all.next();

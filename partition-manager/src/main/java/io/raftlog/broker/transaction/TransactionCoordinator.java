@@ -86,8 +86,9 @@ public final class TransactionCoordinator {
     private CompletableFuture<TransactionalProducer> begin(
             TransactionalProducer current, int timeoutMs, LongSupplier coordinatorEpoch) {
         String id = current.transactionalId();
-        // Refuse new ids at twice maxIdBytes. Eviction of unused ids starts at maxIdBytes, so this happens only if ids
-        // are created faster than they are evicted, or if too many transactions are open.
+        // Refuse a new transactional id once all ids together take twice maxIdBytes of memory. Eviction of unused ids
+        // starts at maxIdBytes, so this happens only if ids are created faster than they are evicted, or if too many
+        // transactions are open.
         long bytes = replica().bytes();
         if (bytes >= 2 * limits.maxIdBytes() && replica().find(id).isEmpty()) {
             return new RequestException(

@@ -34,19 +34,22 @@ public final class TransactionExpiration {
 
     private static final int MAX_IDS_PER_COMMAND = 10_000;
     /**
-     * Limits the ids that one call of {@link #propose} expires, because all its commands may be batched into one Raft
-     * entry.
+     * The maximum number of transactional ids that one call of {@link #propose} expires. The call's commands may be
+     * batched, so together they must fit into one Raft entry.
      */
     private static final int MAX_IDS_PER_CALL = 5 * MAX_IDS_PER_COMMAND;
 
-    /** Matches counters and the parts of UUIDs. */
+    /**
+     * Matches the parts of a transactional id that an application typically generates: counters, and the hexadecimal
+     * groups of a UUID.
+     */
     private static final Pattern NUMBER = Pattern.compile("(?<!\\p{Alnum})\\p{XDigit}++(?!\\p{Alnum})");
 
     private static final Pattern SUBTASK_AND_CHECKPOINT = Pattern.compile("-\\d{1,5}-\\d{1,19}$");
 
     private record TransactionKey(long producerId, long number) {}
 
-    /** @param newer how many ids of the same series were used more recently than this id */
+    /** @param newer how many transactional ids of the same {@link #series} were used more recently than this id */
     private record Unused(Transaction transaction, int newer) {}
 
     private final TransactionLimits limits;
@@ -139,7 +142,7 @@ public final class TransactionExpiration {
             }
         }
         if (bytes > limits.maxIdBytes()) {
-            // Evict down to 90% of the limit, so that the next search is not due at once.
+            // Evict down to 90% of the limit, so that the next few new ids do not trigger another eviction.
             for (Transaction transaction : inOrderOfEviction(kept)) {
                 if (bytes <= limits.maxIdBytes() / 10 * 9) {
                     break;
@@ -152,9 +155,9 @@ public final class TransactionExpiration {
     }
 
     /**
-     * Sorts unused ids for eviction, starting with the oldest ids of the longest series. Flink uses a new id for each
-     * checkpoint and needs the newest ids to restore a job. With this order, a stopped job keeps its newest ids no
-     * matter how many ids other jobs use.
+     * Sorts unused ids for eviction, starting with the oldest ids of the longest series. A series is a set of ids that
+     * differ only in their numbers. Flink uses a new id for each checkpoint and needs the newest ids to restore a job.
+     * With this order, a stopped job keeps its newest ids no matter how many ids other jobs use.
      */
     private static List<Transaction> inOrderOfEviction(List<Transaction> unused) {
         Comparator<Transaction> oldestFirst =

@@ -39,8 +39,9 @@ import java.util.stream.Collectors;
  */
 public final class TransactionGate {
     /**
-     * How long a request waits for the local replica to catch up, which usually takes milliseconds. A batch that is
-     * still not admitted after this time is refused; if its transaction is still open, the producer has to abort it.
+     * How long a request waits for this node's metadata replica to catch up, which usually takes milliseconds. A batch
+     * that is still not admitted after this time is refused; if its transaction is still open, the producer has to
+     * abort it.
      */
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -57,8 +58,8 @@ public final class TransactionGate {
 
     /**
      * The number of waiting batches above which new ones are refused at once. {@link #MAX_WAITING_BYTES} alone is not
-     * enough, because it takes effect only after {@link #SHED_DELAY}. The limit is half as high for batches of unknown
-     * producers.
+     * enough, because it takes effect only after {@link #SHED_DELAY}. A batch whose producer id is not in this node's
+     * metadata is refused at half this number.
      */
     static final int MAX_WAITING_BATCHES = 8_192;
 
@@ -114,14 +115,17 @@ public final class TransactionGate {
 
     private final AtomicInteger waitingBatches = new AtomicInteger();
     private final AtomicLong waitingBytes = new AtomicLong();
-    /** Numbers the batches that have to wait. A batch's number is its ticket. */
+    /** Gives each batch that has to wait an increasing number, its ticket, which {@link #lastShedTicket} refers to. */
     private final AtomicLong tickets = new AtomicLong();
 
     private final AtomicBoolean shedding = new AtomicBoolean();
     /** Batches with a ticket up to this one are shed: they fail with BUSY instead of waiting. */
     private volatile long lastShedTicket;
 
-    /** @param executor resumes waiting requests, because the thread that updates the replica must not block */
+    /**
+     * @param executor resumes waiting requests, because the thread that updates this node's copy of the metadata must
+     *     not block
+     */
     public TransactionGate(
             LatestMetadata images,
             TransactionCommands commands,
@@ -141,11 +145,12 @@ public final class TransactionGate {
     }
 
     /**
-     * Returns the sequence number of the producer's open transaction. Fails if no open transaction includes the
-     * partition. The futures for one producer and partition complete in the order of the calls.
+     * Returns the number of the producer's open transaction, which distinguishes it from the producer's other
+     * transactions. Fails if no open transaction includes the partition. The futures for one producer and partition
+     * complete in the order of the calls.
      *
-     * @param transactionalId the id that the request names, and for which its caller is authorized. It must be the
-     *     producer's, because anybody can guess a producer id and an epoch
+     * @param transactionalId the id that the request names, and for which its caller is authorized. The id must belong
+     *     to {@code producerId}, because anybody can guess a producer id and an epoch
      * @param bytes the size of the batch. A batch that has to wait may fail with BUSY if too many batches or bytes are
      *     waiting
      */
@@ -188,8 +193,8 @@ public final class TransactionGate {
     }
 
     /**
-     * If the waiting batches exceed {@link #MAX_WAITING_BYTES}, lets them wait for another {@link #SHED_DELAY} and then
-     * refuses them.
+     * If the waiting batches exceed {@link #MAX_WAITING_BYTES}, schedules load shedding: those that still wait after
+     * {@link #SHED_DELAY} are refused.
      */
     private void shedIfFull() {
         if (waitingBytes.get() > MAX_WAITING_BYTES && shedding.compareAndSet(false, true)) {
@@ -224,7 +229,8 @@ public final class TransactionGate {
      * Verifies that the producer has added these partitions to its transaction, and otherwise refuses its waiting
      * batches (KIP-890).
      *
-     * @param catchUp completes when the replica has everything that was committed before the call
+     * @param catchUp returns a future that completes when this node's copy of the metadata has every change committed
+     *     before the call
      */
     public void verify(
             String transactionalId,
@@ -239,8 +245,8 @@ public final class TransactionGate {
                             producerId,
                             epoch,
                             open -> open.partitions().containsAll(missing));
-            // Wait briefly first: catchUp costs the metadata group a log entry, and the replica usually catches up by
-            // itself.
+            // Wait briefly first: catchUp costs the metadata group a log entry, and this node's copy of the metadata
+            // usually catches up by itself.
             return waitUntil(
                             () -> Optional.of(verdict.get()).filter(TransactionReply.Done.class::isInstance),
                             TYPICAL_LAG)
@@ -250,7 +256,10 @@ public final class TransactionGate {
         });
     }
 
-    /** Runs {@code query} for the partitions that have waiting batches. If the query is refused, those batches fail. */
+    /**
+     * Runs {@code query} for the partitions in which the producer has waiting batches. The query adds them to the
+     * transaction, or verifies that they are in it. If the query is refused, the waiting batches fail.
+     */
     private void resolveWaitingBatches(
             String transactionalId,
             long producerId,
@@ -280,8 +289,8 @@ public final class TransactionGate {
      * @param coordinatorEpoch as in {@link TransactionCommands#send(TransactionChange, long)}
      */
     public CompletableFuture<TransactionReply> enlist(TransactionChange enlist, long coordinatorEpoch) {
-        // If the replica has an older epoch than the producer, the replica probably lags. Wait for it, but only
-        // briefly, because the producer may have sent an epoch that was never assigned.
+        // If this node's metadata has an older producer epoch than the request, the metadata probably lags. Wait for it
+        // to catch up, but only briefly, because the producer may have sent an epoch that was never assigned.
         return waitWhile(
                         enlist.getId(),
                         before -> before.producerId() == enlist.getEnlist().getProducerId()
@@ -303,7 +312,7 @@ public final class TransactionGate {
 
     /**
      * Aborts an open transaction on behalf of its producer. The producer may be committing concurrently, and the
-     * command's reply does not say which side won, so the outcome is read from the replica.
+     * command's reply does not say which side won, so the outcome is read from this node's copy of the metadata.
      *
      * @param command sends the abort command; not called if the transaction is already decided
      * @return empty only if the transaction is aborted
@@ -372,7 +381,7 @@ public final class TransactionGate {
     private Refusal notOpen(Writer writer) {
         String producer = "producer " + writer.producerId() + " with epoch " + writer.epoch();
         return enlisting.containsKey(writer)
-                // The error is retriable, so the client need not abort the transaction.
+                // Use a retriable error, so that the client need not abort the transaction.
                 ? Refusal.of(
                         ErrorCode.TRANSACTION_ENDING,
                         producer + " waits for the markers of its last transaction, or for the metadata group")
@@ -404,8 +413,8 @@ public final class TransactionGate {
     }
 
     /**
-     * Returns the number of the writer's transaction, or a failed future if the batch is refused. Returns empty if the
-     * local replica may be too stale to decide.
+     * Returns the number of the writer's transaction, or a failed future if the batch is refused. Returns empty if this
+     * node's copy of the metadata may be too stale to decide.
      */
     private Optional<CompletableFuture<Long>> find(Writer writer) {
         CompletableFuture<TransactionReply> enlisted = enlisting.get(writer);
@@ -418,7 +427,8 @@ public final class TransactionGate {
     }
 
     private static Optional<CompletableFuture<Long>> decide(Writer writer, Transaction transaction) {
-        // A producer id never moves to another transactional id, so even a stale replica can refuse.
+        // A producer id never moves to another transactional id, so this refusal is correct even if this node's
+        // metadata is stale.
         if (!transaction.id().equals(writer.transactionalId())) {
             return Optional.of(new RequestException(Refusal.of(
                             ErrorCode.WRONG_TRANSACTIONAL_ID,

@@ -58,7 +58,7 @@ public record Transaction(
         }
     }
 
-    /** What is known about one of the id's transactions. */
+    /** What is known about the outcome of one transaction of a transactional id. */
     public enum Outcome {
         UNDECIDED,
         COMMITTED,
@@ -229,7 +229,7 @@ public record Transaction(
                 .completeIfSettled();
     }
 
-    /** Removes the partitions that have their marker or were deleted. */
+    /** Returns a copy without the settled partitions: those whose marker is written, or that were deleted. */
     Transaction without(Predicate<PartitionId> settled, boolean offsetsSettled) {
         Set<PartitionId> remaining = new HashSet<>(partitions);
         remaining.removeIf(settled);

@@ -45,10 +45,10 @@ public final class Transactions {
     private final Map<String, Transaction> byId = new ConcurrentHashMap<>();
     /** Transactional ids by producer id. */
     private final Map<Long, String> ids = new ConcurrentHashMap<>();
-    /** Ids of the transactions that lack markers. */
+    /** The ids of the transactions that are decided, but whose markers are not all written yet. */
     private final Set<String> ending = ConcurrentHashMap.newKeySet();
 
-    /** Ids of the transactions that are open or lack markers. */
+    /** The ids of the open transactions, and those in {@link #ending}. */
     private final Set<String> unfinished = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong bytes = new AtomicLong();
@@ -63,7 +63,7 @@ public final class Transactions {
         return List.copyOf(byId.values());
     }
 
-    /** The transactions that are decided but lack markers. */
+    /** The transactions whose commit or abort is decided, but whose markers are not all written yet. */
     public List<Transaction> ending() {
         return ending.stream()
                 .flatMap(id -> find(id).stream())
@@ -71,7 +71,7 @@ public final class Transactions {
                 .toList();
     }
 
-    /** The transactions that are open or lack markers. */
+    /** The transactions that are open, or that are decided but still lack markers. */
     public List<Transaction> unfinished() {
         return unfinished.stream()
                 .flatMap(id -> find(id).stream())
@@ -79,7 +79,7 @@ public final class Transactions {
                 .toList();
     }
 
-    /** An estimate of the heap that all ids take. */
+    /** The estimated heap bytes of the state of all transactional ids. */
     public long bytes() {
         return bytes.get();
     }
@@ -102,7 +102,10 @@ public final class Transactions {
         return Optional.ofNullable(ids.get(producerId)).flatMap(this::find);
     }
 
-    /** Like {@link #ofProducer}, but also finds an id by its previous producer id. That takes linear time. */
+    /**
+     * Like {@link #ofProducer}, but also matches the producer id that a transactional id had before its current one.
+     * That fallback scans all transactions.
+     */
     public Optional<Transaction> ofCurrentOrPreviousProducer(long producerId) {
         return ofProducer(producerId)
                 .or(() -> byId.values().stream()
@@ -192,7 +195,7 @@ public final class Transactions {
             return concurrentTransaction(current);
         }
         if (epoch != NO_EPOCH && epoch != current.epoch() && current.epoch() != Short.MAX_VALUE) {
-            // This is a retry after the response with the new epoch was lost.
+            // The producer is retrying, because it missed the response with its new epoch. Return that epoch again.
             return begun(current.reinitialized(
                     current.producerId(),
                     current.epoch(),
@@ -290,8 +293,8 @@ public final class Transactions {
         if (ended.epoch() != Short.MAX_VALUE) {
             return new TransactionReply.Begun(ended.producerId(), ended.epoch());
         }
-        // The epochs are exhausted, but the markers still need the old producer id. The producer retries, and gets the
-        // new id once the markers are written.
+        // The epochs are exhausted, so the producer needs a new id. Markers that are not written yet still need the old
+        // id. Until they are written, the producer gets an error and retries.
         return ended.phase().ending() ? concurrentTransaction(ended) : begun(ended.renewed(end.getNewProducerId()));
     }
 
@@ -319,7 +322,8 @@ public final class Transactions {
     private TransactionReply timeOut(String id, TimeOutTransaction timeOut) {
         Transaction current = byId.get(id);
         if (current != null && current.number() == timeOut.getNumber() && current.phase() == Phase.ONGOING) {
-            // The producer is not fenced: it may abort and continue with the next transaction.
+            // Abort the transaction without fencing its producer. The producer may then send its own abort and begin
+            // the next transaction.
             put(current.ended(false, timeOut.getNowMs()));
         }
         return DONE;

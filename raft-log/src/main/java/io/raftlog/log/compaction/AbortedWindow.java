@@ -19,7 +19,7 @@ final class AbortedWindow {
     private long to;
 
     /**
-     * @param endOffset the end of the batches that are looked up; at most the last stable offset
+     * @param endOffset the offset below which batches are looked up; at most the last stable offset
      * @param markers the number of abort markers in a window. Loading a window may scan the whole index, so windows are
      *     sized by markers and not by offsets
      */

@@ -29,12 +29,16 @@ import java.util.concurrent.RejectedExecutionException;
  */
 public final class LogCleaner {
     /**
-     * Snappy batches above this size are processed on a bulk thread, which has a larger heap budget. A whole batch can
-     * be one snappy block, which expands up to 22 times.
+     * Snappy batches above this size are processed on a bulk thread, which has a larger heap budget than the cleaner.
+     * They may need it, because a whole batch can be one snappy block, which is decompressed at once and expands up to
+     * 22 times.
      */
     private static final int MAX_ORDINARY_SNAPPY_BYTES = 192 << 10;
 
-    /** Sizes the {@link AbortedWindow}, so that it takes about a tenth as much heap as the key table. */
+    /**
+     * The {@link AbortedWindow} holds one abort marker for this many bytes of the key table. The window then takes
+     * about a tenth as much heap as the table.
+     */
     private static final int TABLE_BYTES_PER_WINDOW_MARKER = 2_048;
 
     private final KeyOffsets keys;

@@ -23,7 +23,7 @@ import java.util.Set;
  * <p>Used by one thread at a time.
  */
 final class SegmentCleaning {
-    /** Called after bytes are written. */
+    /** Limits the write rate of compaction. It is called after each write, with the number of bytes written. */
     interface WriteThrottle {
         void acquire(long bytes) throws CleaningStoppedException;
     }

@@ -58,7 +58,7 @@ public final class FileCache {
         }
     }
 
-    /** Thrown by a read of a file that was evicted after it had been deleted or replaced. */
+    /** Thrown when a read cannot reopen a file that the cache has closed, because the file was deleted or replaced. */
     public static final class FileGoneException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -195,8 +195,8 @@ public final class FileCache {
         }
 
         /**
-         * Ends an operation on the file, and returns whether the file has become idle. Reads of a pinned file never
-         * take the lock of the cache.
+         * Ends an operation on the file, and returns whether the file has become idle. A pinned file never becomes
+         * idle, so reading it never takes the lock of the cache.
          */
         private synchronized boolean release() {
             operations--;

@@ -44,7 +44,7 @@ final class LocalFile implements DiskFile {
      */
     private volatile @Nullable FileChannel transferChannel;
 
-    /** @param onForce as in {@link LocalDisk} */
+    /** @param onForce receives the duration of each {@link #force} in nanoseconds, on the forcing thread */
     LocalFile(Path path, LongConsumer onForce, OpenOption... extraOptions) throws IOException {
         Set<OpenOption> options = new HashSet<>(List.of(extraOptions));
         options.add(StandardOpenOption.READ);

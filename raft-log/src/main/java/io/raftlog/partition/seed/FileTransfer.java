@@ -26,8 +26,9 @@ final class FileTransfer {
     }
 
     /**
-     * Checks the next chunk; after this returns, its bytes may be written at its position. The first chunk begins at 0
-     * if the part of the file that was received earlier differs from the source's file. That part is then discarded.
+     * Checks the next chunk; after this returns, its bytes may be written at its position. A resumed transfer normally
+     * continues after the bytes that were received earlier. If those bytes differ from the source's file, the source
+     * starts again at position 0, and they are discarded.
      */
     void accept(SeedChunk chunk) throws SeedRejectedException {
         if (complete) {

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Replaces a replica's directory by a complete seed. A crash at any moment leaves the old files or the new ones:
+ * Replaces a replica's directory by a complete seed. A crash at any moment leaves the old files or the new ones. Each
+ * row below shows the directories that exist after a step, and what a crash at that point means:
  *
  * <pre>
  *   UUID   UUID.seed (complete)                 nothing has happened

@@ -13,7 +13,7 @@ import java.util.List;
  * @param files the checkpoint first, then the segments in the order of their offsets
  */
 public record SeedManifest(EntryPosition position, long endOffset, List<SeedFile> files) {
-    /** Enough for a partition of 12 TiB with default segments. */
+    /** The limit on the files of one seed. It suffices for a partition of 12 TiB with the default segment size. */
     private static final int MAX_FILES = 100_000;
 
     public SeedManifest {

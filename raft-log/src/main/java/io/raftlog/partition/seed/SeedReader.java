@@ -31,7 +31,8 @@ public final class SeedReader {
     }
 
     /**
-     * Starts reading a file. Skips the first {@code heldBytes} if their CRC equals {@code heldCrc}.
+     * Starts reading a file. The receiver already has its first {@code heldBytes}. They are skipped if their CRC equals
+     * {@code heldCrc}; otherwise the whole file is read.
      *
      * @throws SeedRejectedException if there is no such file, or it is shorter than {@code heldBytes}
      */

@@ -31,9 +31,9 @@ final class SeedingState {
     enum Step {
         /** Start an attempt. */
         START,
-        /** An attempt is in progress, or has just failed. */
+        /** Do nothing yet: an attempt is in progress, or has just failed. */
         WAIT,
-        /** The seed is complete and recent enough. */
+        /** Install the seed, which is complete and recent enough. */
         INSTALL
     }
 

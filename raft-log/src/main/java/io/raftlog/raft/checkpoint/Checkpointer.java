@@ -49,8 +49,8 @@ public final class Checkpointer implements AutoCloseable {
     }
 
     /**
-     * Returns a per-group start time for the first checkpoint interval, so that groups opened together do not
-     * checkpoint at the same time.
+     * Returns the time at which a group's first checkpoint interval starts. The time differs between groups, so that
+     * groups opened together do not checkpoint at the same time.
      */
     public long staggered(RatisGroup group) {
         long interval = policy.checkpointInterval().toNanos();

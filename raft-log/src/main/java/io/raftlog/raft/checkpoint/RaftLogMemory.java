@@ -21,8 +21,8 @@ public final class RaftLogMemory {
     private static final long ENTRY_BYTES_ON_DISK = 128;
 
     /**
-     * This minimum keeps the overhead of rolling small. Starting a new file and taking a checkpoint need about as many
-     * fsyncs as four entries.
+     * The lower bound for the number of entries after which a Raft log file is rolled. It limits the overhead of
+     * rolling. Starting a new file and taking a checkpoint need about as many fsyncs as four entries.
      */
     static final long MIN_ENTRIES_PER_FILE = 32;
 
@@ -55,8 +55,8 @@ public final class RaftLogMemory {
         long capacity = Math.max(0, heapBytes - idleBytes) / ENTRY_BYTES;
         long equalShare = capacity / Math.max(1, countedLogs);
         // Idle logs do not shrink, and may already hold half of the capacity. The other half is for busy logs, which
-        // have up to two files each. So one file may hold a quarter of the capacity per log (a half, divided by two
-        // files).
+        // have up to two files each. So each file is limited to a quarter of its log's equal share: half of the share,
+        // split between two files.
         maxEntriesPerFile =
                 countedEntries > capacity / 2 ? Math.max(MIN_ENTRIES_PER_FILE, equalShare / 4) : Long.MAX_VALUE;
         maxLagBytes = countedEntries > capacity

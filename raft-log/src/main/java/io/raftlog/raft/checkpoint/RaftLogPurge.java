@@ -33,8 +33,8 @@ final class RaftLogPurge {
     private final RaftLogFiles files;
     private final RaftLogPolicy policy;
     /**
-     * The data of all entries up to this index was already due for deletion at {@link #obsoleteSinceNanos}. The index
-     * is the end of a closed file.
+     * The last index of a closed Raft log file. The data of all entries up to this index has been due for deletion
+     * since {@link #obsoleteSinceNanos} or earlier.
      */
     private long obsoleteThrough = NONE;
 
@@ -48,7 +48,7 @@ final class RaftLogPurge {
     }
 
     /**
-     * Purges the closed files that neither the state machine nor a lagging member needs.
+     * Purges those closed files of the Raft log that neither the state machine nor a lagging member needs.
      *
      * @param checkpoint last entry included in a durable checkpoint
      * @param lagBytes how much of the log is kept for lagging members
@@ -97,7 +97,7 @@ final class RaftLogPurge {
         for (CommitInfoProto member : division.getCommitInfos()) {
             committed.put(RaftPeerId.valueOf(member.getServer().getId()), member.getCommitIndex());
         }
-        // A member that has not responded since startup may need every entry.
+        // A member that has not responded since startup has an unknown position, so it may need every entry.
         return division.getGroup().getPeers().stream()
                 .map(RaftPeer::getId)
                 .mapToLong(member -> committed.getOrDefault(member, RaftLog.INVALID_LOG_INDEX))

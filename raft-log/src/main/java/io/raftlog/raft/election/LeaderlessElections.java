@@ -43,7 +43,8 @@ public final class LeaderlessElections {
     private static final long START_DELAY_MS = 500;
     /**
      * The delay before the intended leader of a new group starts an election, so that the other members can open the
-     * group. The other members do not start an election until at least 200 ms later.
+     * group. The other members wait at least 200 ms longer before they start an election, so the intended leader is
+     * still first.
      */
     private static final long CREATION_DELAY_MS = 100;
 
@@ -61,7 +62,7 @@ public final class LeaderlessElections {
         private double tieBreaker;
         /** Whether this node was chosen as the first leader. */
         private boolean intendedLeader;
-        /** Whether another node was chosen as the first leader. */
+        /** Whether this node delays its first election, because another node is the new group's intended leader. */
         private boolean yields;
 
         void succeeded(long nextBackoffMs) {

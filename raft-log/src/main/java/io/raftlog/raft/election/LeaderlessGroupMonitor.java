@@ -53,7 +53,10 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
         }
     }
 
-    /** See {@link LeaderlessElections#yieldFirst}. */
+    /**
+     * Delays this node's first election in a new group that another node should lead; see
+     * {@link LeaderlessElections#yieldFirst}.
+     */
     public void yieldFirst(UUID group) {
         try {
             executor.execute(() -> schedule.yieldFirst(group));
@@ -62,7 +65,7 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
         }
     }
 
-    /** See {@link LeaderlessElections#prefer}. */
+    /** Exempts the group's elections from the limit on concurrent elections; see {@link LeaderlessElections#prefer}. */
     public void prefer(UUID group) {
         try {
             executor.execute(() -> schedule.prefer(group));

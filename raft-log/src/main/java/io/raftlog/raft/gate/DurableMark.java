@@ -154,8 +154,9 @@ public final class DurableMark implements AutoCloseable {
     }
 
     /**
-     * Recreates the mark durably after a seed has replaced its directory, and advances it to the seed's checkpoint. A
-     * crash before this call leaves no mark; the start gate then relies on the checkpoint and the Raft log.
+     * Recreates the mark durably after a seed has replaced the replica's directory, and advances the mark to the seed's
+     * checkpoint. A crash before this call leaves no mark; the start gate then relies on the checkpoint and the Raft
+     * log.
      */
     public void directoryReplaced(EntryPosition checkpoint) throws IOException {
         synchronized (forceLock) {

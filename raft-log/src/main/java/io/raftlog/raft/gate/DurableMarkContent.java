@@ -2,7 +2,7 @@ package io.raftlog.raft.gate;
 
 import io.raftlog.raft.EntryPosition;
 
-/** Content of a durable mark. */
+/** The result of reading a replica's {@link DurableMark} file. */
 sealed interface DurableMarkContent {
     /** There is no mark: the replica is new, or it crashed right after a seed was installed. */
     record Absent() implements DurableMarkContent {}

@@ -62,7 +62,10 @@ final class ForcedEntries {
         return steps;
     }
 
-    /** Closes the open segment and deletes empty ones, because only the last segment of a log may be open. */
+    /**
+     * Closes the Raft log's open segment and deletes empty segments. A new segment will follow them, and only the last
+     * segment may be open.
+     */
     private static void closeSegments(Disk disk, RaftLogScan scan, List<RepairStep> steps) throws IOException {
         List<Path> written = scan.segments().stream().map(SegmentScan::file).toList();
         for (String name : scan.emptySegments() ? disk.list(scan.directory()) : List.<String>of()) {

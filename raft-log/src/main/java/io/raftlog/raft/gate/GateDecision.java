@@ -149,8 +149,9 @@ final class GateDecision {
     }
 
     /**
-     * Checks whether damage to the log could be data loss. Damage after the durable mark's entry is a harmless torn
-     * write. Without a readable mark, a torn write cannot be told from data loss.
+     * Returns a reason if damage to the Raft log could mean data loss, and otherwise empty. The durable mark names an
+     * entry that is known to be synced. Damage after that entry is a harmless torn write. Without a readable mark, a
+     * torn write cannot be told from data loss.
      */
     private Optional<String> ambiguousDamage() {
         if (scan.damage().isEmpty() || superseded()) {
@@ -183,7 +184,7 @@ final class GateDecision {
     /**
      * Checks whether the membership file contradicts the log. When a leader tells a replica to install a seed, Ratis
      * writes the leader's configuration to that file, even if it is uncommitted. A later leader may append a different
-     * configuration at the same index, and the file is updated only when that entry is applied.
+     * configuration at the same index. The file then contradicts the log until that entry is applied.
      */
     private Optional<String> conflictingMembers() {
         return scan.votes()

@@ -6,7 +6,8 @@ import io.raftlog.raft.workaround.VoteBackupContent;
 import java.util.Optional;
 
 /**
- * What other files and the cluster's metadata say that a Raft log must contain.
+ * The minimum that a replica's Raft log must contain, according to the replica's other files and the cluster's
+ * metadata.
  *
  * <p>Immutable.
  *

@@ -77,7 +77,8 @@ final class QuarantinedGroups {
         }
         reasonIn(log).write(UTF_8.encode(reason));
         if (Files.exists(target)) {
-            // Keep the copy that was quarantined first, which has more information.
+            // The group was quarantined before. Use another name, so that the first copy, which has more information,
+            // is kept.
             target = quarantineDirectory.resolve(groupId + "-again-" + System.currentTimeMillis());
         }
         disk.rename(log, target);

@@ -45,7 +45,7 @@ final class RaftLogScanner {
 
     /**
      * @param groupDirectory the directory named after the group's id; it need not exist
-     * @param checkpoint the last entry of the checkpoint. The Raft log may lack entries up to this one; {@code NONE} if
+     * @param checkpoint the last entry of the checkpoint, up to which the Raft log may lack entries; {@code NONE} if
      *     the log must have all entries
      */
     static RaftLogScan scan(Path groupDirectory, EntryPosition checkpoint, EntryCheck check) throws IOException {
@@ -131,7 +131,7 @@ final class RaftLogScanner {
         last = EntryPosition.NONE;
     }
 
-    /** The entry before a log's first segment; its term is unknown. */
+    /** The position of the entry just before a log's first segment. Its term is unknown, and is given as 0. */
     private static EntryPosition before(SegmentName first) {
         return new EntryPosition(0, first.first() - 1);
     }

@@ -33,7 +33,7 @@ final class SegmentParser {
     private boolean any;
 
     /**
-     * @param before the entry before the segment's first
+     * @param before the position of the entry that precedes this segment
      * @param seen called with every valid entry
      */
     SegmentParser(

@@ -107,7 +107,7 @@ public final class StartGate implements AutoCloseable {
      *
      * @param restored the state that the state machine has restored from its own files
      * @param files the state machine's files. If there are none, the durable mark is stored in the Raft log's
-     *     directory. The loss of that whole directory then cannot be detected by the mark
+     *     directory. The mark then cannot reveal the loss of that whole directory, because it is lost too
      * @return the mark that the opened group must advance and close; empty if the group must not be opened
      */
     public Optional<DurableMark> admit(
@@ -218,7 +218,8 @@ public final class StartGate implements AutoCloseable {
     }
 
     /**
-     * Appends entries to the Raft log of a group that was admitted and is not open; see {@link ForcedEntries}.
+     * Appends entries to the Raft log of a group that has passed this gate but is not open in Ratis; see
+     * {@link ForcedEntries}.
      *
      * @param checkpoint the last entry of the state machine's checkpoint
      */

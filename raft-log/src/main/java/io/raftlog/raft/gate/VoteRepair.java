@@ -19,8 +19,9 @@ import java.util.Optional;
  * the members is safe too. The backup has the configuration from Ratis' membership file, and Ratis reads any later
  * configurations from the Raft log.
  *
- * <p>Without a valid backup even an undamaged vote cannot be trusted, because Ratis may write two different votes in a
- * term. The replica then continues in the next term, in which it has not voted.
+ * <p>Without a valid backup, even an undamaged vote file cannot be trusted. Ratis may write two different votes in a
+ * term, so the file may not hold the vote that was sent. The replica then continues in the next term, in which it has
+ * not voted.
  *
  * <p>A vote file with an older term than the backup is not repaired. A vote is durable in that file before it is backed
  * up, so an older file suggests that the disk was rolled back.
@@ -29,8 +30,8 @@ import java.util.Optional;
  *
  * @param problem why the files cannot be repaired or trusted
  * @param vote the vote restored from the backup; empty if none is restored
- * @param restoresFile whether a damaged or missing file is restored. If so, the files are expected to differ from those
- *     at the clean shutdown
+ * @param restoresFile whether a damaged or missing file is restored. If so, it is no error that the files differ from
+ *     their state at the last clean shutdown
  * @param steps the repairs
  * @param what descriptions of the repairs, for the node's log
  */
@@ -118,8 +119,8 @@ record VoteRepair(
     }
 
     /**
-     * Describes the conflict if the vote file contradicts the backup. Ratis may write a second vote in a term, but that
-     * vote is never sent; see {@link VoteBackup}.
+     * Describes the conflict if the vote file contradicts the backup. This can happen without corruption, because Ratis
+     * may write a second vote in a term. That vote is never sent; see {@link VoteBackup}.
      */
     private static Optional<String> otherVote(RaftLogScan scan, Vote saved) {
         VoteFiles files = scan.votes();

@@ -14,7 +14,9 @@ import org.apache.ratis.server.RaftServerConfigKeys;
  * an entry that it can never replicate. The limits are checked before anything is opened.
  */
 final class EntrySizes {
-    /** Room for the header of a request with entries, and a few bytes for each entry. */
+    /**
+     * The bytes that an AppendEntries request needs in addition to its entries: its header, and a few bytes per entry.
+     */
     private static final int REQUEST_OVERHEAD_BYTES = 64 << 10;
 
     private EntrySizes() {}

@@ -64,7 +64,10 @@ final class GatedGroups implements AutoCloseable {
         return waiting.size();
     }
 
-    /** Whether a group may be opened. If so, its state machine is kept until {@link #take} is called. */
+    /**
+     * Creates the group's state machine, and returns whether the start gate allows the group to be opened. If so, the
+     * state machine is kept until {@link #take} is called.
+     */
     synchronized boolean admit(UUID groupId, ReplicaHistory history) throws IOException {
         if (gate.quarantined().containsKey(groupId)) {
             return false;
@@ -127,8 +130,8 @@ final class GatedGroups implements AutoCloseable {
     }
 
     /**
-     * Appends entries to the Raft log of an admitted group, and closes its state machine. {@link #take} must not have
-     * been called for the group.
+     * Appends entries to the Raft log of a group that the start gate has admitted, and closes the group's state
+     * machine. {@link #take} must not have been called for the group.
      */
     synchronized void append(UUID groupId, long term, List<LogEntryProto> entries) throws IOException {
         EntryPosition checkpoint = restoredOf(

@@ -74,7 +74,7 @@ final class GroupLifecycle {
         }
         if (isHosted(groupId)) {
             // Ratis still hosts the replica, but the replica is unusable: it has no configuration, or it closed itself
-            // after being removed. Reopen it, keeping its votes.
+            // after being removed. Close it here, so that it is reopened below with its saved vote.
             close(groupId, closes::expect);
             closes.cancelExpectation(groupId);
         }
@@ -144,8 +144,8 @@ final class GroupLifecycle {
             paused.drain(group, bounded.timeout());
             expect.accept(groupId);
             closing.add(groupId);
-            // Pause the group's RPCs a second time, for the closing thread. That thread may outlast this call, and ends
-            // its own pause when it is done.
+            // Pauses are counted. Add a second one for the closing thread, which may outlast this call and ends that
+            // pause when it is done.
             paused.pause(group);
             if (bounded.of("group " + groupId, () -> closeDrained(group)).isEmpty()) {
                 throw new IOException("group " + groupId + " did not close within "

@@ -247,8 +247,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Opens a group on this node, if it is not open yet. Every member must call this method, and takes part in
-     * elections afterwards. In a new group the first member starts the first election.
+     * Opens a group on this node, if it is not open yet. Every member must call this method; a member takes part in
+     * elections only after its call. In a new group the first member starts the first election.
      *
      * @param history whether this node's replica has held entries before. A replica that has held entries is never
      *     recreated empty. The vote of a replica with an empty log counts only if the replica is new
@@ -261,7 +261,10 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /** Delays this node's first election in a new group by a few seconds, so that the preferred leader wins. */
+    /**
+     * Delays this node's first election in a new group by a few seconds, so that the preferred leader, which is another
+     * node, wins.
+     */
     public void yieldFirstElection(UUID groupId) {
         leaderlessGroups.yieldFirst(groupId);
     }
@@ -303,8 +306,8 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Closes a group on this node and deletes its Raft log, even if it is quarantined. Does nothing for an unknown
-     * group. If the group does not close in time, the call fails. A repeated call may delete the Raft log without
-     * waiting for that close, but the group cannot be opened again until the close has ended.
+     * group. If the group does not close in time, the call fails. A second call may then delete the Raft log while the
+     * group is still closing. The group cannot be opened again until it has finished closing.
      */
     public void removeGroup(UUID groupId) throws IOException {
         lifecycle.remove(groupId);
@@ -394,8 +397,8 @@ public final class RaftHost implements AutoCloseable {
     @Override
     public void close() throws IOException {
         if (!lifecycle.beginClosingAll()) {
-            // Already closed. Another host may have opened the directory since, so the clean-shutdown file must not be
-            // written again.
+            // This host is already closed. Another host may have opened the directory since, so the clean-shutdown file
+            // must not be written again.
             return;
         }
         watchdog.close();

@@ -57,8 +57,8 @@ final class ServerStart {
                     ((RatisStateMachine) division.getStateMachine()).group().installWorkarounds();
                 }
             } catch (IOException | RuntimeException opening) {
-                // The group is still opening. If the workarounds cannot be installed at all, the node halts once the
-                // group has a leader.
+                // The group is still opening, so its workarounds are installed later, once it has a leader. If that
+                // fails too, the node halts.
                 LOG.debug("group {} is not open yet", group, opening);
             }
         }

@@ -15,7 +15,8 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.statemachine.StateMachine;
 
 /**
- * Adapts the state machines of admitted groups to Ratis, and owns the thread pools that they share.
+ * Adapts the state machines of the groups that have passed the start gate to Ratis, and owns the thread pools that they
+ * share.
  *
  * <p>Thread-safe.
  */

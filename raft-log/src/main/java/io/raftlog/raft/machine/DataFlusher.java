@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
 final class DataFlusher {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
     /**
-     * A second thread is used if the average flush takes longer than this. The value is several times the cost of
-     * waking a thread.
+     * Flushes run on a second thread if the average flush takes longer than this. The value is several times the cost
+     * of waking a thread.
      */
     private static final long ASYNC_THRESHOLD_NANOS = 1_000_000;
     /**

@@ -32,7 +32,8 @@ public final class DataThreads {
                 // Unlike CallerRunsPolicy, this handler runs the task even after shutdown, because the log thread waits
                 // for the result.
                 (flush, busy) -> flush.run());
-        // Start the threads now, because starting them is slow while a hundred groups elect their leaders.
+        // Start the threads in advance. Started on demand, they could be needed while a hundred groups elect their
+        // leaders, when starting a thread is slow.
         threads.prestartAllCoreThreads();
         return threads;
     }

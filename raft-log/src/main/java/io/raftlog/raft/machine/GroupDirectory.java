@@ -57,8 +57,8 @@ final class GroupDirectory {
     }
 
     /**
-     * Backs up the group's members after Ratis has written them to its membership file. The backup is needed because
-     * from then on the configuration entry may be purged from the Raft log.
+     * Backs up the group's members after Ratis has written them to its membership file. From then on the configuration
+     * entry may be purged from the Raft log, which would leave that file as the only copy.
      */
     void membersWritten(RaftConfigurationProto members) throws IOException {
         if (!votes.hasMembers(members)) {

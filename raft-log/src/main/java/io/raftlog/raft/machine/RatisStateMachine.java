@@ -202,7 +202,10 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         new IncomingAppend(request, group().division(), getLastAppliedTermIndex()).validate(machine);
     }
 
-    /** Called only on a leader that has applied the entries of all earlier terms, and outside its locks. */
+    /**
+     * Ratis calls this only on a leader that has applied the entries of all earlier terms. Ratis holds none of its
+     * locks during the call.
+     */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
         Proposal proposal = Proposal.of(request.getMessage());
@@ -277,7 +280,7 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     /** Called by the apply thread after each entry with a command. */
     void applied(long index) {}
 
-    /** Called several times a second on a thread that all groups share, even if nothing is applied. */
+    /** Called several times a second, even if nothing is applied. It runs on a thread that all groups share. */
     void onPeriodicCheck() {}
 
     @Override
@@ -298,8 +301,9 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     }
 
     /**
-     * Installs the seed. Ratis calls this right after {@link #notifyInstallSnapshotFromLeader} has reported a complete
-     * seed, on the same thread and with no append in between.
+     * Installs the seed, the copy of another replica's files. This is the place to do so, because Ratis calls this
+     * method right after {@link #notifyInstallSnapshotFromLeader} has reported a complete seed, on the same thread and
+     * with no append in between.
      */
     @Override
     public void pause() {
@@ -343,8 +347,9 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
 
     /**
      * Tells the state machine that this replica leads, and revokes that if leadership is already lost. Ratis calls
-     * {@link #notifyNotLeader} on another thread, possibly before this method runs. But Ratis changes the role first,
-     * so either the check here sees the new role, or {@code notifyNotLeader} is still to come.
+     * {@link #notifyNotLeader} on another thread, possibly before this method runs. The loss is never missed, because
+     * Ratis changes the role before that call: either the check here sees the new role, or {@code notifyNotLeader} is
+     * still to come.
      */
     private void beginLeadership(long term) {
         machine.leaderReady(term);
@@ -367,8 +372,8 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
             // A new leader's vote for itself must be durable before it appends an entry of its term.
             settleVotes();
             orHalt("election", this::requireElected);
-            // This check may abort the leader's start, but the steps above must still run: Ratis appends the term's
-            // first entry even when it stops a leader.
+            // This check comes last because it may throw and abort the leader's start. The steps above are needed even
+            // then: Ratis appends the term's first entry even when it stops a leader.
             ClosingLeader.requireOpen(group().info());
         }
     }

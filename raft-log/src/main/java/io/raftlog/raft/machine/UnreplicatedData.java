@@ -16,7 +16,7 @@ final class UnreplicatedData {
     private final ConcurrentSkipListMap<Long, ByteString> byIndex = new ConcurrentSkipListMap<>();
     private final AtomicLong totalBytes;
     private final long maxBytes;
-    /** The last index whose current data is on this node's disk. Guarded by this, as is {@link #truncations}. */
+    /** The index up to which the entries' data is on this node's disk. Guarded by this, as is {@link #truncations}. */
     private long onDisk = -1;
 
     private long truncations;
@@ -91,9 +91,9 @@ final class UnreplicatedData {
     }
 
     /**
-     * Copies the data of applied entries that still wait for a slow follower. Without the copy, a small batch would
-     * retain the whole array of its produce request, which no budget counts once the request is answered. Data that is
-     * not on disk yet is not copied, because it is usually released right after its flush.
+     * Copies the data of applied entries that still wait for a slow follower. A batch is a slice of its produce
+     * request's array. Without the copy it would retain that array, which no budget counts once the request is
+     * answered. Entries that await the local flush are skipped, because they are usually released right after it.
      */
     synchronized void detach(long applied) {
         long upTo = Math.min(applied, onDisk);

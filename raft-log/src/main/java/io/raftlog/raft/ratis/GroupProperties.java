@@ -23,7 +23,10 @@ import org.apache.ratis.util.TimeDuration;
  * <p>Thread-safe.
  */
 public final class GroupProperties extends RaftProperties {
-    /** The election timeout of a listener: close to the longest sleep that Ratis supports. */
+    /**
+     * The election timeout of a Ratis listener (a non-voting member). It is close to the longest sleep that Ratis
+     * supports.
+     */
     private static final TimeDuration LISTENER_TIMEOUT = TimeDuration.valueOf(20, TimeUnit.DAYS);
 
     private static final Set<String> FIRST_TIMEOUTS = Set.of(
@@ -39,7 +42,8 @@ public final class GroupProperties extends RaftProperties {
     private static final ThreadLocal<Integer> MAX_COMMAND = new ThreadLocal<>();
     /**
      * The size of the write buffer that the current thread is allocating. The next size property that Ratis reads is
-     * the entry limit, which must fit into this buffer.
+     * the maximum size of an entry. Ratis requires such an entry to fit into the buffer, so that read returns a limit
+     * derived from this size.
      */
     private static final ThreadLocal<SizeInBytes> BUFFER_SIZE = new ThreadLocal<>();
 
@@ -52,8 +56,9 @@ public final class GroupProperties extends RaftProperties {
     }
 
     /**
-     * Overrides the election timeout of listeners. This works because an election timer rereads its timeout before each
-     * sleep. Only the first-election timeout is overridden, because a listener's timer reads no other.
+     * Overrides the election timeout of listeners (non-voting members). This works because an election timer rereads
+     * its timeout before each sleep. Only the first-election timeout is overridden, because a listener's timer reads no
+     * other.
      */
     @Override
     public TimeDuration getTimeDuration(String name, TimeDuration defaultValue, TimeUnit defaultUnit) {

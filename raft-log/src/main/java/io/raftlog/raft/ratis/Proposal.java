@@ -6,7 +6,8 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * A proposal made in this process. The command goes to the Raft log, the data does not.
+ * A proposal made in this process. Only {@code command} is written to the Raft log. The state machine stores
+ * {@code data}, such as record batches, in its own files.
  *
  * <p>Immutable.
  */

@@ -124,7 +124,7 @@ final class ProposalQueue<T> implements AutoCloseable {
         private final Supplier<CompletableFuture<T>> proposal;
         private final CompletableFuture<T> result = new CompletableFuture<>();
         private final CompletableFuture<Void> timedOut = new CompletableFuture<>();
-        /** Guarded by the queue. */
+        /** The scheduled timeout of this proposal. Guarded by the queue. */
         private Future<?> alarm = CompletableFuture.completedFuture(null);
 
         Queued(Id id, int bytes, Supplier<CompletableFuture<T>> proposal) {

@@ -61,7 +61,10 @@ public final class ProposalRouter {
     private static final long RETRY_BACKOFF_MS = 50;
     private static final int HEADER_BYTES = 3 * Long.BYTES + Integer.BYTES;
 
-    /** Caps the timeout that a sender requests, because a pending proposal takes up room in the queue. */
+    /**
+     * Caps the timeout that another node requests for a forwarded proposal, because a pending proposal takes up room in
+     * the queue.
+     */
     private static final int MAX_TIMEOUT_MS = 60_000;
 
     /** The estimated heap bytes that a pending proposal uses in addition to its command. */
@@ -72,9 +75,9 @@ public final class ProposalRouter {
             new ProposalQueue.Limits(128, 10_000, Math.max(2 << 20, HeapShare.PROPOSALS.bytes()));
 
     /**
-     * The in-flight limit is far below Ratis' limit of 4,096 pending requests, to leave room for the group's own
-     * proposals. This queue needs no heap share: its commands are already counted, either in this node's sender queue
-     * or as frames of the Raft port.
+     * The limits of the leader's queue. The in-flight limit is far below Ratis' limit of 4,096 pending requests, to
+     * leave room for the group's own proposals. This queue needs no heap share: its commands are already counted,
+     * either in this node's sender queue or as frames of the Raft port.
      */
     private static final ProposalQueue.Limits LEADER_LIMITS = new ProposalQueue.Limits(256, 2_048, 16 << 20);
 
@@ -165,7 +168,7 @@ public final class ProposalRouter {
         incoming.close();
         retries.shutdownNow();
         timeouts.shutdownNow();
-        // These threads are not interrupted, because they may be inside Ratis.
+        // Do not interrupt these threads. They may be running Ratis code, which is not safe to interrupt.
         outgoingThread.shutdown();
         incomingThread.shutdown();
     }
@@ -199,7 +202,10 @@ public final class ProposalRouter {
         }
     }
 
-    /** A command that records whether Ratis has read it. An unread command cannot be in the Raft log. */
+    /**
+     * Wraps a command, and records whether Ratis has read its bytes. If Ratis has not, the command cannot be in the
+     * Raft log, so a failed proposal definitely had no effect.
+     */
     private static final class Proposed implements Message {
         private final int nodeId;
         private final ByteString command;
@@ -222,7 +228,8 @@ public final class ProposalRouter {
             return new ProposalResponse.Applied(Bytes.buffer(reply.getMessage().getContent()));
         }
         // A leader that steps down also returns NotLeaderException for commands that are already in its log. So the
-        // sender is redirected only if Ratis has not read the command.
+        // sender is redirected only if Ratis has not read the command's bytes, which proves that the command is not in
+        // the log.
         if (reply.getException() instanceof NotLeaderException notLeader && !proposed.read) {
             RaftPeer suggested = notLeader.getSuggestedLeader();
             return suggested == null

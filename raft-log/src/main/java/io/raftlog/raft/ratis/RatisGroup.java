@@ -46,7 +46,7 @@ public final class RatisGroup implements RaftGroupHandle {
     private final IntSupplier clusterLevel;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
-    /** The division; available only once Ratis has created the group. */
+    /** Ratis' object for this node's replica of the group; null until Ratis has created the group. */
     private volatile RaftServer.@Nullable Division division;
 
     private volatile @Nullable LogWriterSignal logWriter;
@@ -156,8 +156,8 @@ public final class RatisGroup implements RaftGroupHandle {
     }
 
     public static boolean wasRemoved(RaftServer server, RaftServer.Division division) {
-        // A replica learns of its removal only as a candidate. If the whole server is closing, that explains the close
-        // instead.
+        // A replica learns of its removal only as a candidate. But if the whole server is closing, the group closed for
+        // that reason, and not because of a removal.
         return division.getInfo().isCandidate() && !server.getLifeCycleState().isClosingOrClosed();
     }
 
@@ -280,8 +280,8 @@ public final class RatisGroup implements RaftGroupHandle {
         var rpc = info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
         long[] match = info.getFollowerMatchIndices();
         var followers = new ArrayList<RaftGroupStatus.Follower>();
-        // Both lists are ordered like the leader's appenders. They may be empty or null if the leader has just stepped
-        // down.
+        // `rpc` and `match` list the followers in the same order, that of the leader's appenders. They may be empty or
+        // null if the leader has just stepped down.
         for (int i = 0; i < rpc.size() && match != null && i < match.length; i++) {
             followers.add(new RaftGroupStatus.Follower(
                     PeerIds.nodeId(RaftPeerId.valueOf(rpc.get(i).getId().getId())),

@@ -26,8 +26,8 @@ final class AppendBudget {
     /**
      * Tries to reserve {@code bytes}. A request may exceed the limit if nothing else is reserved for the peer.
      *
-     * @param uncommitted false if the entries are already committed; the smaller limit then applies, so that a lagging
-     *     node does not delay new writes
+     * @param uncommitted false if the entries are already committed; the smaller limit {@code maxCatchUpBytes} then
+     *     applies, so that a lagging node does not delay new writes
      */
     boolean tryAcquire(RaftPeerId peer, long bytes, boolean uncommitted) {
         AtomicLong reserved = inFlight.computeIfAbsent(peer, id -> new AtomicLong());

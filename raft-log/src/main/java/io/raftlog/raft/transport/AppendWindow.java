@@ -83,7 +83,10 @@ final class AppendWindow {
         return end(endedRun, () -> resendFrom.accept(oldest == null ? NONE : oldest.firstIndex())) ? ++failures : 0;
     }
 
-    /** Starts a new run if {@code endedRun} is still the current run. Returns whether a new run was started. */
+    /**
+     * Ends the run {@code endedRun} and starts a new one, unless that run has already ended. Returns whether a new run
+     * was started.
+     */
     synchronized boolean end(long endedRun, Runnable setNext) {
         if (endedRun != run) {
             return false;

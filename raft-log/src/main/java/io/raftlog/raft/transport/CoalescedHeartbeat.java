@@ -15,11 +15,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * A single heartbeat message that covers many groups led by the sending node.
  *
  * <pre>
- * int  length of what follows
- * ...  the leader's id
- * then for each group
- * 16   its id
- * long term
+ * bytes  field
+ * 4      n, the length of the leader's id
+ * n      the leader's id
+ * then, for each group:
+ * 16     the group's id
+ * 8      the leader's term in that group
  * </pre>
  *
  * <p>The reply has a bit for each group, starting with the lowest bit of the first byte: the bit is set if the receiver

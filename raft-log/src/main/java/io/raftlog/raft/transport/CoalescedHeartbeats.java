@@ -26,7 +26,9 @@ final class CoalescedHeartbeats {
     interface Sender {
         RaftPeerId follower();
 
-        /** Returns the group and term for the coalesced heartbeat, or null if the appender must send its own. */
+        /**
+         * Returns the group and term for the coalesced heartbeat, or null if the appender must send its own heartbeats.
+         */
         @Nullable
         Led leadership();
 

@@ -25,8 +25,9 @@ final class ConnectionBudget implements Frame.Memory {
     private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
-     * A connection may wait for memory only for a limited time, and each byte of a frame adds this much to that time.
-     * At most 16 MiB of appends are ahead of a vote. So the vote is delayed by at most one second plus
+     * The time that a connection may wait for memory grows by this much with each byte of a frame, up to
+     * {@link #MAX_WAIT_NANOS}. When that time is used up, frames that get no memory are skipped. At most 16 MiB of
+     * appends are ahead of a vote on a connection, so waiting delays the vote by at most one second plus
      * {@link #MAX_WAIT_NANOS}. No frame is skipped as long as the node processes 16 MiB per second.
      */
     private static final long WAIT_NANOS_PER_BYTE = 60;
@@ -74,9 +75,9 @@ final class ConnectionBudget implements Frame.Memory {
     }
 
     /**
-     * Whether a frame may be admitted outside the pool's capacity. Small appends qualify, because they may be
-     * heartbeats. But appends and proposals may hold their memory while they wait for the disk, so they may use only
-     * half of {@link #EXEMPT_BYTES}.
+     * Whether a frame may be admitted even if the memory pool is full. Among appends and proposals only small ones
+     * qualify; a small append may be a heartbeat. These two kinds may hold their memory while they wait for the disk,
+     * so they get only half of {@link #EXEMPT_BYTES}.
      */
     private boolean isExempt(FrameKind kind, int frameBytes) {
         exempt.removeIf(lease -> lease.bytes() == 0);
@@ -119,8 +120,8 @@ final class ConnectionBudget implements Frame.Memory {
 
     /**
      * Records that a call or a stream has arrived. The connection's slot is marked as active only if the caller is a
-     * known node. So unknown callers evict each other's connections first. They also count as one owner in the memory
-     * pool, however many addresses they have.
+     * known node. The connections of unknown callers thus look idle and are evicted first. Unknown callers also count
+     * as one owner in the memory pool, however many addresses they have.
      */
     void markUsed(boolean byKnownNode) {
         used = true;
@@ -129,8 +130,8 @@ final class ConnectionBudget implements Frame.Memory {
     }
 
     /**
-     * Records activity of a known node. The slot is never marked as busy, because a caller could then protect its
-     * connections from eviction by opening streams.
+     * Records activity on the connection's slot if the caller is a known node. The slot is never marked as busy,
+     * because a caller could then protect its connections from eviction by opening streams.
      */
     void markActive() {
         if (knownNode) {

@@ -22,8 +22,8 @@ final class FrameSocket implements Closeable {
     private static final int BUFFER_BYTES = 64 << 10;
 
     /**
-     * Limits the size of a handshake instead of leasing memory for it, so that unidentified callers cannot compete with
-     * nodes for the pool.
+     * The memory policy for a handshake. It only checks the frame's size and takes no lease, so that unidentified
+     * callers cannot compete with nodes for the memory pool.
      */
     private static final Frame.Memory HANDSHAKE = FrameSocket::checkHandshakeSize;
 

@@ -97,8 +97,8 @@ final class HeartbeatRounds {
     }
 
     /**
-     * Unregisters an appender and fails all open rounds. An appender stops when the leader steps down or the membership
-     * changes.
+     * Unregisters an appender that has stopped. Fails all open rounds, because the stop means that the leader has
+     * stepped down or the membership has changed.
      */
     void unregister(LogAppender sender) {
         List<Round> aborted;
@@ -114,7 +114,10 @@ final class HeartbeatRounds {
                         + sender.getServer().getMemberId().getGroupId() + " has changed")));
     }
 
-    /** Records that a follower has accepted a call. Triggers a heartbeat if a round needs a more recent call. */
+    /**
+     * Records that a follower has accepted a call. The call confirms only the rounds that began before it was sent. If
+     * a later round is waiting, sends that follower another heartbeat.
+     */
     void accepted(LogAppender sender, long callId) {
         List<Round> confirmed = new ArrayList<>();
         boolean waiting = false;

@@ -257,7 +257,7 @@ final class PeerCalls implements PeerListener.Handshakes {
 
     private InstallSnapshotReplyProto installNow(Handshake caller, InstallSnapshotRequestProto request)
             throws IOException {
-        // The group may have closed itself while the request waited.
+        // Repeat the admission check, because the group may have closed itself while the request waited.
         DivisionInfo replica = admit(caller, request.getServerRequest());
         InstallSnapshotRequestProto reduced = withoutHarmfulConfiguration(request);
         RaftMessages.check(reduced, replica.getCurrentTerm());

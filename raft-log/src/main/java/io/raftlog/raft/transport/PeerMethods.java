@@ -48,7 +48,8 @@ final class PeerMethods implements PeerPort {
     /** The maximum number of calls that may be queued for sending to one node. */
     static final int MAX_QUEUED_CALLS = 4_096;
     /**
-     * The maximum number of concurrent incoming calls per method. A pending call takes far more heap than its frame.
+     * The maximum number of concurrent incoming calls per method. Limiting bytes is not enough, because a pending call
+     * takes far more heap than its frame.
      */
     static final int MAX_PENDING_CALLS = 2 * MAX_QUEUED_CALLS;
 

@@ -68,8 +68,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);
 
     /**
-     * The maximum number of call threads. It must exceed the number of concurrent elections, because a call can block
-     * until an election ends (see {@link GroupCallQueues}).
+     * The maximum number of threads that handle calls from other nodes. It must exceed the number of concurrent
+     * elections, because a call can block until an election ends (see {@link GroupCallQueues}).
      */
     private static final int MAX_CALL_THREADS = 1_024;
 
@@ -83,8 +83,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private static final Duration CALL_THREAD_KEEP_ALIVE = Duration.ofSeconds(10);
 
     /**
-     * The limit for the in-flight appends to each peer. It is at most 7/16 of a follower's memory pool, so that the
-     * appends from two nodes leave the pool's reserve of 1/8 free.
+     * The limit on the bytes of in-flight appends to each peer. It is at most 7/16 of the memory pool in which a
+     * follower receives them. Two leader nodes together then use at most 7/8, and leave the pool's reserve of 1/8 free.
      */
     private static final long MAX_IN_FLIGHT_BYTES = Math.min(16 << 20, HeapShare.PEER_FRAMES.bytes() * 7 / 16);
 
@@ -365,7 +365,10 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return rounds(division.getMemberId().getGroupId()).begin(division);
     }
 
-    /** See {@link io.raftlog.raft.RaftGroupHandle#announceCommit}. */
+    /**
+     * Tells the followers that the entries up to {@code index}, inclusive, are committed; see
+     * {@link io.raftlog.raft.RaftGroupHandle#announceCommit}.
+     */
     public void announceCommit(RaftGroupId groupId, long index) {
         rounds(groupId).announceCommit(index);
     }

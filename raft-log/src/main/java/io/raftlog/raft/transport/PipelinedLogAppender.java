@@ -31,14 +31,15 @@ import org.slf4j.LoggerFactory;
  */
 final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHeartbeats.Sender {
     private static final Logger LOG = LoggerFactory.getLogger(PipelinedLogAppender.class);
-    /** The bytes reserved from the budget for an entry before its size is known. */
+    /** The bytes reserved from the {@link AppendBudget} for an entry whose size is not known yet. */
     private static final long ESTIMATED_ENTRY_BYTES = 256 << 10;
 
     private static final long NO_ENTRIES = -1;
     private static final long BUDGET_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     /**
-     * Limits the backoff to 0.8 s. The backoff is needed because every group retries a dead node separately.
+     * How many times the retry backoff doubles, which limits it to 0.8 s. The backoff is needed because every group
+     * retries a dead node separately.
      */
     private static final int MAX_DOUBLINGS = 4;
 
@@ -172,8 +173,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /**
-     * Called when a linearizable read needs a heartbeat reply. Suspends coalescing for the duration of the read
-     * timeout, because the read may ignore the first reply and wait for the group's next heartbeat.
+     * Called when a linearizable read needs a heartbeat reply. The read may ignore the first reply and wait for the
+     * group's next heartbeat. So until the read timeout has passed, this appender sends its own heartbeats instead of
+     * having them coalesced with those of other groups.
      */
     @Override
     public void triggerHeartbeat() {
@@ -231,7 +233,10 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         return getServerRpc().appends();
     }
 
-    /** Reserves and returns the estimated size of the next request, or {@link #NO_ENTRIES} if over budget. */
+    /**
+     * Reserves the estimated bytes of the next request from the {@link AppendBudget}, and returns them. Returns
+     * {@link #NO_ENTRIES} if the budget has no room.
+     */
     private long acquireBudget() {
         long next = getFollower().getNextIndex();
         long entries = getRaftLog().getNextIndex() - next;
@@ -241,7 +246,10 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         return overBudget ? NO_ENTRIES : bytes;
     }
 
-    /** @param estimate bytes reserved from the budget; {@link #NO_ENTRIES} for a heartbeat */
+    /**
+     * @param estimate the bytes reserved from the {@code AppendBudget} for this request; {@link #NO_ENTRIES} for a
+     *     heartbeat
+     */
     private void append(long estimate) throws IOException {
         long requestRun = window.run();
         // Build the request outside the window's lock: this may read from disk, which would block the thread that
@@ -291,7 +299,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         int count = request.getEntriesCount();
         long firstIndex =
                 count == 0 ? RaftLog.INVALID_LOG_INDEX : request.getEntries(0).getIndex();
-        // Only raise the next index, because a late reply to an earlier request may already have advanced it further.
+        // Never lower the follower's next index here, because a late reply to an earlier request may already have
+        // advanced it further.
         boolean counts = count == 0
                 ? requestRun == window.run()
                 : window.add(
@@ -348,7 +357,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         window.accepted(requestRun, reply.getServerReply().getCallId());
         if (getFollower().updateMatchIndex(reply.getMatchIndex())) {
             getFollower().updateNextIndex(reply.getMatchIndex() + 1);
-            // Tell the leader first, because this reply may commit entries that clients are waiting for.
+            // Report the new match index before the bookkeeping below, because this reply may commit entries that
+            // clients are waiting for.
             getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         }
         rounds.accepted(this, reply.getServerReply().getCallId());

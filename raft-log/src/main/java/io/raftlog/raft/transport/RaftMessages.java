@@ -54,7 +54,10 @@ final class RaftMessages {
      */
     private static final long MAX_FIRST_TERM = MAX_TERM / 2;
 
-    /** The highest index. No log reaches it, and sums of indexes cannot overflow. */
+    /**
+     * The highest log index that a message may contain. It is high enough that no log reaches it, and low enough that
+     * sums of indexes cannot overflow.
+     */
     private static final long MAX_INDEX = 1L << 56;
 
     /** The maximum number of peers that a message may list. */
@@ -81,7 +84,7 @@ final class RaftMessages {
 
     private RaftMessages() {}
 
-    /** Parses a message that has no entries. Nothing is copied: its byte fields alias the payload. */
+    /** Parses a message that carries no Raft log entries. Nothing is copied: its byte fields alias the payload. */
     static <T extends Message> T parse(Parser<T> parser, ByteString payload) throws IOException {
         requireIn("the size of the message", payload.size(), 0, MAX_CONTROL_BYTES);
         return parse(parser, payload, MAX_CONTROL_FIELDS, true);
@@ -98,7 +101,8 @@ final class RaftMessages {
     /** Parses a message and drops its unknown fields, because each would take hundreds of bytes of heap. */
     private static <T extends Message> T parse(Parser<T> parser, ByteString payload, int maxFields, boolean shared)
             throws IOException {
-        // A field takes at least 2 bytes, so a small message cannot exceed the field limit and needs no counting.
+        // A field takes at least 2 bytes and counts as at most ELEMENT_WEIGHT fields, so a small message cannot exceed
+        // the field limit and needs no counting.
         if (payload.size() > 2 * maxFields / ELEMENT_WEIGHT) {
             Descriptor type = parser.parseFrom(ByteString.EMPTY).getDescriptorForType();
             countFields(payload.newCodedInput(), type, maxFields);
@@ -110,7 +114,10 @@ final class RaftMessages {
         return message;
     }
 
-    /** Returns {@code allowed} minus the fields of the message and its nested messages. */
+    /**
+     * Counts the fields of a message and its nested messages, and returns how many of the {@code allowed} fields are
+     * left. Throws if there are too many.
+     */
     private static int countFields(CodedInputStream in, Descriptor type, int allowed) throws IOException {
         int left = allowed;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -191,8 +198,8 @@ final class RaftMessages {
     private static void checkCommand(StateMachineLogEntryProto entry) throws IOException {
         require(entry.getType() == StateMachineLogEntryProto.Type.WRITE, "an entry is not a write");
         require(entry.getClientId().size() == UUID_BYTES, "an entry has an invalid client id");
-        // Reject an entry whose data is missing. Once this replica leads, Ratis would ask the state machine for data
-        // that was never stored.
+        // Reject an entry whose data is missing. If this replica accepted the entry and later became the leader, Ratis
+        // would ask the state machine for data that was never stored.
         require(
                 !entry.hasStateMachineEntry()
                         || !entry.getStateMachineEntry().getStateMachineData().isEmpty(),
@@ -246,7 +253,8 @@ final class RaftMessages {
         checkReply(request.getServerRequest(), request.getLeaderTerm(), reply.getServerReply(), reply.getTerm());
         require(reply.getServerReply().getCallId() == request.getServerRequest().getCallId(), "it names another call");
         require(reply.getResult() != AppendEntriesReplyProto.AppendResult.UNRECOGNIZED, "its result is unknown");
-        // A match index beyond the request's last entry would commit entries that the follower does not have.
+        // Reject a match index beyond the request's last entry. It could make the leader commit entries that the
+        // follower does not have.
         int count = request.getEntriesCount();
         long last = count == 0
                 ? RaftLog.INVALID_LOG_INDEX
@@ -267,7 +275,7 @@ final class RaftMessages {
 
     private static void checkReply(RaftRpcRequestProto request, long term, RaftRpcReplyProto reply, long replyTerm)
             throws IOException {
-        // The sender's id must be the expected one, because Ratis counts votes by that id.
+        // The reply must carry the id of the node that the request was sent to, because Ratis counts votes by that id.
         require(reply.getReplyId().equals(request.getReplyId()), "it names another sender than the handshake");
         requireIn("the term", replyTerm, 0, maxTermAfter(term));
     }

@@ -33,8 +33,9 @@ final class StallDetector {
 
     /**
      * @param checks the number of consecutive checks that found the task at this index
-     * @param allowed the highest stall threshold seen during these checks. The current threshold falls as the backlog
-     *     drains, which would be unfair to the group that is served last
+     * @param allowed the number of checks after which the task counts as stalled. It is the highest threshold seen
+     *     during these checks. The current threshold falls as the backlog drains, so it could falsely report the group
+     *     that is served last
      */
     private record LastSeen(long index, int checks, int allowed) {}
 
@@ -99,7 +100,10 @@ final class StallDetector {
         return stall;
     }
 
-    /** The number of checks that a group may go without progress while other groups make progress. */
+    /**
+     * The number of checks that a group may go without progress while other groups make progress. The number grows with
+     * the number of groups that have pending work, because they take turns.
+     */
     private int allowed(List<GroupProgress> groups) {
         checksWithoutProgress = groups.stream().anyMatch(this::hasProgressed) ? 0 : checksWithoutProgress + 1;
         long waiting = groups.stream()
@@ -124,8 +128,8 @@ final class StallDetector {
     }
 
     /**
-     * Records the task's current index. Returns the number of consecutive checks without progress if it exceeds the
-     * threshold, otherwise 0.
+     * Records the log index that the task has reached, and counts the consecutive checks that saw this same index.
+     * Returns that count if it exceeds the stall threshold, otherwise 0.
      */
     private int stalledFor(Task task, long index, int allowed, Set<Task> seen) {
         seen.add(task);

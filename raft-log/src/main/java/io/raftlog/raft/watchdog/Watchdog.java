@@ -35,10 +35,13 @@ import org.slf4j.LoggerFactory;
 public final class Watchdog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
-    /** The timeout is long enough that a slow disk does not count as a stall. */
+    /** The time without progress that counts as a stall. It is long enough to tolerate a slow disk. */
     private static final int STALL_TIMEOUT_SECONDS = 30;
 
-    /** The CPU time of one spin. Confirming a stall takes as many spins as the stall timeout has seconds. */
+    /**
+     * The CPU time of one busy-wait. To rule out CPU starvation, the watchdog busy-waits once for each second of the
+     * stall timeout before it halts.
+     */
     private static final Duration CPU_SLICE = Duration.ofMillis(100);
 
     private final int stallTimeoutSeconds;
@@ -111,8 +114,8 @@ public final class Watchdog implements AutoCloseable {
     }
 
     /**
-     * Whether the stall persists while this thread spins, which rules out CPU starvation. Returns false as soon as the
-     * stall has ended.
+     * Spins on the CPU, and returns whether the stall persists meanwhile. If this thread gets CPU time and the stall
+     * persists, CPU starvation is not its cause. Returns false as soon as the stall has ended.
      */
     private boolean persistsWithCpu(BooleanSupplier stalled) {
         for (int slice = 0; slice < stallTimeoutSeconds; slice++) {

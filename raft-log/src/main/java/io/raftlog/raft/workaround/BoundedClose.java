@@ -22,7 +22,10 @@ import org.slf4j.LoggerFactory;
 public record BoundedClose(Duration timeout) {
     private static final Logger LOG = LoggerFactory.getLogger(BoundedClose.class);
 
-    /** Returns the result of closing; empty if it timed out and was abandoned. */
+    /**
+     * Runs {@code close} on a new thread and returns its result. Returns empty after the timeout or an interrupt, and
+     * leaves that thread running.
+     */
     public <T> Optional<T> of(String what, Callable<T> close) throws IOException {
         var closing = new FutureTask<T>(close);
         DaemonThreads.start("raft-host-close", closing);

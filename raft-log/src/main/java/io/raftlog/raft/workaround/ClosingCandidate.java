@@ -38,8 +38,8 @@ public final class ClosingCandidate {
      */
     public void awaitCurrentWrite() {
         synchronized (electionLock) {
-            // Acquiring the lock is enough: the election holds it while it checks that the replica is open and then
-            // writes.
+            // The block is empty, because acquiring the lock is the wait. The election holds this lock from its check
+            // that the replica is open until the end of its write.
         }
     }
 }

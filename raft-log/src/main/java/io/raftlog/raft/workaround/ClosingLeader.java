@@ -31,8 +31,8 @@ public final class ClosingLeader {
      */
     public static void awaitCurrentEvent(RaftServer.Division division) {
         synchronized (division) {
-            // Acquiring the lock is enough: the event thread holds it while it checks that it still leads and then
-            // handles the event.
+            // Acquiring the lock is enough. The event thread holds this lock from its leadership check until it has
+            // handled the event.
         }
     }
 }

@@ -31,8 +31,8 @@ public final class GrantedVotes {
     }
 
     /**
-     * Whether the votes make this replica the leader of that term. During a membership change, the sole voter of the
-     * old configuration needs no votes, because every other candidate would need its vote.
+     * Whether the granted votes make this replica the leader in {@code electionTerm}. During a membership change, the
+     * sole voter of the old configuration needs no votes, because every other candidate would need its vote.
      */
     public synchronized boolean elect(RaftServer.Division division, long electionTerm) {
         return Quorum.isReached(division, electionTerm == term ? voters : Set.of()) || isOnlyFormerMember(division);

@@ -65,7 +65,8 @@ final class LogWriterBuffer {
         Path file = Files.createTempFile(directory, "raftlog", ".buffer");
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE)) {
-            // Writes to a private mapping never reach the file, which has already been unlinked.
+            // The mapping is private, so writes to the buffer never reach the file. The file itself is already
+            // unlinked.
             return channel.map(MapMode.PRIVATE, 0, bytes);
         }
     }

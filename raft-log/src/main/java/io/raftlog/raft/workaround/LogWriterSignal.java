@@ -18,17 +18,17 @@ import org.apache.ratis.server.RaftServer;
 public final class LogWriterSignal implements Condition {
     private static final long WHILE_OPEN_NANOS = TimeUnit.MINUTES.toNanos(1);
     /**
-     * The wait timeout while the group is closing. The thread must poll then, because its stop flag is set shortly
-     * after the wake-up signal.
+     * The wait timeout while the group is closing. The log's writer thread must poll then: its stop flag is set only
+     * after the last wake-up signal, so it could otherwise sleep again and miss the flag.
      */
     private static final long WHILE_CLOSING_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final Object writer;
     private final Condition work;
     private final Lock lock;
-    /** Guarded by {@link #lock}. */
+    /** Whether the group is closing. Guarded by {@link #lock}. */
     private boolean closing;
-    /** Used by the writing thread only. */
+    /** Whether {@link LogWriterBuffer} has replaced the writer's buffer. Used only by the log writer thread. */
     private boolean bufferReplaced;
 
     private LogWriterSignal(Object writer, Condition work, Lock lock) {

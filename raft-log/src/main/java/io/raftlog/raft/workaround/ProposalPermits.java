@@ -63,8 +63,8 @@ public final class ProposalPermits extends ResourceSemaphore {
         try {
             permits.release(count);
         } catch (IllegalStateException e) {
-            // Ignore the failure if the semaphore is being closed. Closing makes the count negative before isClosed()
-            // returns true, so the count is checked instead.
+            // Ignore the failure if the semaphore is being closed. Test for that by a negative number of permits:
+            // closing makes the number negative before isClosed() returns true.
             if (permits.availablePermits() >= 0) {
                 throw e;
             }

@@ -21,13 +21,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class RatisErrors extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(RatisErrors.class);
-    /** Loggers whose errors mean a lost write. */
+    /** The Ratis loggers whose error messages can mean that a write did not reach the disk. */
     private static final List<String> LOGGERS = List.of(
             "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream",
             "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker",
             // RaftStorage writes the membership file.
             "org.apache.ratis.server.storage.RaftStorage",
-            // LeaderElection writes a candidate's term and vote. It also logs unrelated failures; see isLostWrite.
+            // LeaderElection writes a candidate's term and vote. It also logs unrelated failures, which isLostWrite
+            // filters out.
             "org.apache.ratis.server.impl.LeaderElection");
 
     private final String threads;
@@ -42,7 +43,8 @@ public final class RatisErrors extends AppenderBase<ILoggingEvent> implements Au
     }
 
     /**
-     * Halts the node on a lost write, until the returned handle is closed.
+     * Watches the errors that Ratis logs, and halts the node if one reports a failed write. Closing the returned handle
+     * ends the watch.
      *
      * @param threads the prefix of this server's thread names, which distinguishes it from other servers in the process
      * @param closes the groups that are being closed deliberately, whose failed writes may be harmless

@@ -9,8 +9,8 @@ import org.apache.ratis.util.SizeInBytes;
  * Buffers the entries of one AppendEntries request: up to 1,024 entries of 2 MiB in total, or a single larger entry.
  *
  * <p>Ratis 3.3.0 uses the same limit for the size of an entry and of a request. That limit must admit the largest
- * record batch, so a lagging follower would get requests of 16 MiB. The heartbeats of other groups would wait behind
- * each request.
+ * record batch, so without this class a lagging follower would get requests of 16 MiB. The heartbeats of other groups
+ * would wait behind each request.
  *
  * <p>Confined to the thread of its appender.
  */

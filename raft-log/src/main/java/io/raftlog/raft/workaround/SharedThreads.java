@@ -23,7 +23,7 @@ public final class SharedThreads extends AbstractExecutorService {
         this.threads = threads;
     }
 
-    /** Installs the shared threads in the division, unless they are already installed. */
+    /** Replaces the executor of a replica (a Ratis division) with the shared pool, unless that was already done. */
     public static void replaceIn(RaftServer.Division division, Executor threads) {
         try {
             RatisInternals.replace(

@@ -38,7 +38,10 @@ public final class StoredMembers {
         }
     }
 
-    /** Returns why Ratis could not load the entry's members; empty if it can, or if the entry has none. */
+    /**
+     * Returns why Ratis would fail to load the members in a configuration entry; empty if they are valid, or if the
+     * entry is of another kind.
+     */
     public static Optional<String> problemWith(LogEntryProto entry) {
         if (!entry.hasConfigurationEntry()) {
             return Optional.empty();

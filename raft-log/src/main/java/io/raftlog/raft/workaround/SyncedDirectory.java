@@ -50,8 +50,8 @@ public final class SyncedDirectory {
             return;
         }
         disk.syncDirectory(directory);
-        // A change within the same clock tick would not alter the modification time, so keep syncing until the tick has
-        // passed.
+        // A second change within one tick of the file system's clock would not alter the modification time. So let
+        // every call sync until that tick has passed.
         settled = unchanged && nowNanos - seenNanos > TICK_NANOS;
         if (!unchanged) {
             seen = changedAt;

@@ -29,8 +29,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * Raft log, this replica has sent no vote in the later terms. Within a term, a vote in the backup never changes. A vote
  * is sent only if it matches the backup, so at most one vote is sent per term (Raft, section 5.2).
  *
- * <p>The file is preallocated, so writes succeed on a full disk. Two slots of 8 KiB are written
- * in turn:
+ * <p>The file is preallocated, so writes succeed on a full disk. It has two slots of 8 KiB, which are written in turn.
+ * A slot has these fields, with sizes in bytes:
  *
  * <pre>
  *   magic 8 | format version 4 | sequence 8 | term 8 | bytes of the vote 4

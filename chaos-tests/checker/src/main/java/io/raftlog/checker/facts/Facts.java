@@ -34,7 +34,8 @@ public final class Facts {
     /**
      * Collects the facts in one pass over the history. Memory use is proportional to the number of records.
      *
-     * @param logStart the first offset of each partition, unless a {@code begin} returned a higher one
+     * @param logStart the assumed log start offset of each partition. A higher offset takes precedence if the history's
+     *     {@code begin} operations, which query the log start offset, returned one
      */
     public static Facts of(History history, ToLongFunction<String> logStart) {
         return new FactsBuilder(history, logStart).build();

@@ -172,9 +172,9 @@ final class FactsBuilder {
     }
 
     /**
-     * Estimates the log start offset at the time of the scan as the scan's first offset, within two bounds. The
-     * {@code begin} queries that completed before the scan give the lower bound. The highest result of any query is the
-     * upper bound.
+     * Estimates the log start offset at the time of the scan. The estimate is the scan's first offset, clamped by the
+     * results of {@code begins}, the queries for the log start offset. The lower bound is the highest result of the
+     * queries that completed before the scan. The upper bound is the highest result of any query.
      */
     private long start(String key, Operation scan, List<Read> reads, List<Operation> begins) {
         long lowest = logStart.applyAsLong(key);

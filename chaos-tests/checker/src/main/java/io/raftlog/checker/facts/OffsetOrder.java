@@ -48,7 +48,7 @@ public final class OffsetOrder {
         return offsets.length;
     }
 
-    /** The offset with this index. */
+    /** Returns the offset at this index of the order. */
     public long offset(int index) {
         return offsets[index];
     }

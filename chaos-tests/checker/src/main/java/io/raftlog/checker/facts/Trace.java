@@ -149,14 +149,18 @@ public final class Trace {
             reader = by;
             readOffset = at;
         } else if (contradiction == null && at != readOffset) {
-            // The value was read at two offsets, so at least one of them differs from the acknowledged offset.
+            // The value was read at a second offset. Keep this read too, because the first read may match the
+            // acknowledged offset.
             contradiction = by;
             contradictingOffset = at;
         }
         readByOk |= ok;
     }
 
-    /** Determines which read contradicts the acknowledgement. Must be called once, after all operations were added. */
+    /**
+     * Finds a read, if any, that saw the value at an offset other than the acknowledged one. Must be called once, after
+     * all operations were added.
+     */
     void complete() {
         if (!acknowledged || reader == null) {
             contradiction = null;
@@ -172,7 +176,7 @@ public final class Trace {
         inFinal = true;
     }
 
-    /** Records that the value is at this offset. Returns whether the offset is new. */
+    /** Records that the value is at this offset. Returns false if the value was already known to be at this offset. */
     boolean place(long at) {
         if (!placed) {
             placed = true;

@@ -30,8 +30,8 @@ public final class LoopDisk implements AutoCloseable {
     private static final List<String> PROGRAMS =
             List.of("mkfs.ext4", "mount", "umount", "losetup", "fallocate", "python3");
     /**
-     * This much free space is filled with small writes instead of {@code fallocate}. The file system may need some of
-     * the space for metadata, so allocating all of it at once could fail.
+     * When the disk is filled up, this many bytes at the end are consumed by small writes instead of {@code fallocate}.
+     * The file system may need some of the space for metadata, so allocating all of it at once could fail.
      */
     private static final long TAIL_BYTES = 8 << 20;
 
@@ -179,7 +179,7 @@ public final class LoopDisk implements AutoCloseable {
                 file.write(block, 0, (int) Math.min(block.length, left));
             }
         } catch (IOException full) {
-            // The disk is full.
+            // The write failed because the disk is full, so there is nothing left to fill.
             return;
         }
     }

@@ -78,7 +78,10 @@ public enum Attack {
     HUGE_LISTS(Attack::hugeLists),
     /** Requests that repeat one name many times, where each occurrence asks for a large response. */
     REPEATED_NAMES(Attack::repeatedNames),
-    /** Lists whose keys are equal, or have the same hash code, in requests and in their responses. */
+    /**
+     * Requests with lists whose keys are equal or have the same hash code. The keys collide in the parsed request, or
+     * in the response that the node builds.
+     */
     COLLIDING_KEYS(Attack::collidingKeys),
     /**
      * Small requests that need far more memory than their size: an offset commit whose long group id is copied into the
@@ -117,7 +120,9 @@ public enum Attack {
     NOISE(Attack::noise),
     /** New group members and idempotent producers, added until the node refuses more. */
     STATE_FLOOD(Attack::stateFlood),
-    /** A request for a hundred topics, and many requests that each create the same topic automatically. */
+    /**
+     * One request that creates a hundred topics, and many Metadata requests that all try to auto-create the same topic.
+     */
     TOPIC_FLOOD(Attack::topicFlood),
     /**
      * More concurrent metadata changes than the Raft port has threads, and Metadata requests that auto-create missing
@@ -195,7 +200,8 @@ public enum Attack {
                     .putShort((short) 3)
                     .putInt(1)
                     .putShort((short) 0);
-            // The rest of the array is zeros. Each pair of zero bytes encodes an empty tagged field.
+            // Only the number of tagged fields is written. The rest of the array is zeros, and each pair of zero bytes
+            // encodes an empty tagged field.
             ByteUtils.writeUnsignedVarint(fields, request);
             attacker.request(target.kafka(), 1, request.array());
         }
@@ -293,7 +299,7 @@ public enum Attack {
         List<byte[]> bombs = new ArrayList<>();
         for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
             // Use a future timestamp, so that the searches by timestamp find the decompression bombs and not the
-            // bystander's records.
+            // records of the well-behaved client (Bystander).
             long timestamp = System.currentTimeMillis() + Duration.ofMinutes(10).toMillis();
             byte[] bomb = produce(
                     target,

@@ -27,7 +27,7 @@ public final class KafkaFrames {
         return framed(unframed(body, version, "hostile"));
     }
 
-    /** Returns the header and the body of a request. */
+    /** Serializes the header and the body of a request, without the length prefix. */
     public static byte[] unframed(ApiMessage body, int version, String clientId) {
         var header = new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, clientId, CORRELATION_ID);
         return Utils.toArray(RequestUtils.serialize(header.data(), header.headerVersion(), body, (short) version));

@@ -48,7 +48,8 @@ public final class Victim {
         NewTopic topic = NewTopic.of(topicName)
                 .withPartitions(partitions)
                 .withReplicationFactor(1)
-                // Roll segments often, so that the node must open new files for the bystander's writes.
+                // Roll segments often, so that the node must open new files to serve the well-behaved client
+                // (Bystander).
                 .withConfig("segment.ms", "1000")
                 .withConfig("max.message.bytes", String.valueOf(RecordBatch.MAX_BYTES));
         Target target = target(cluster, nodeId, request(cluster, admin -> admin.createTopic(topic)));

@@ -112,7 +112,7 @@ record TestbedFactory(
                         kind.requirement() == requirement && kind.unavailable().isEmpty());
     }
 
-    /** Deletes all files. */
+    /** Destroys the testbed and deletes its directory. */
     private static void remove(Testbed testbed) {
         testbed.destroy();
         try {

@@ -13,7 +13,7 @@ import org.apache.kafka.common.config.TopicConfig;
 
 /**
  * Writes values and tombstones to a topic that is compacted continuously. Each key is written for only a few rounds,
- * because later writes would hide that compaction has lost a value.
+ * because overwriting a key would hide any earlier loss of its value.
  */
 final class CompactionWorkload extends TopicWorkload {
     private static final String TOMBSTONES = "tombstones";
@@ -36,7 +36,8 @@ final class CompactionWorkload extends TopicWorkload {
             TopicConfig.SEGMENT_MS_CONFIG, "1000",
             TopicConfig.MAX_COMPACTION_LAG_MS_CONFIG, "3000",
             TopicConfig.MIN_CLEANABLE_DIRTY_RATIO_CONFIG, "0.01",
-            // Tombstones must be kept for longer than a scan may take.
+            // Tombstones must be kept for longer than a scan of the topic may take, or the scan could read a value and
+            // miss its deletion.
             TopicConfig.DELETE_RETENTION_MS_CONFIG, "40000");
 
     private final RecordedTopic topic;

@@ -29,7 +29,7 @@ final class IntermittentGroup {
      */
     static final String NEW_LEADER = "resumed under a new leader";
 
-    /** @param committed the positions of the member when it left, by partition */
+    /** @param committed the offsets that the member committed before it left the group, by partition */
     record Resumed(Map<TopicPartition, Long> committed, Map<TopicPartition, Long> logStarts) {}
 
     private final TopicWorkload workload;

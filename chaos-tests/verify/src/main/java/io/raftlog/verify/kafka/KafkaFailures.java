@@ -90,8 +90,8 @@ final class KafkaFailures {
     }
 
     /**
-     * Reports a transactional producer's stale epoch as a transaction timeout, because a timeout bumps the epoch. For
-     * other producers, a stale epoch is an anomaly.
+     * Reports a transactional producer's stale epoch as a transaction timeout, because the coordinator bumps the epoch
+     * when a transaction times out. For other producers, a stale epoch is an anomaly.
      */
     static InvalidTxnStateException transactionTimeout(InvalidProducerEpochException stale) {
         return new InvalidTxnStateException(stale.getMessage());

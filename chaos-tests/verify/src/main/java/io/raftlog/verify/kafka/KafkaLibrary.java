@@ -110,8 +110,8 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
                 new RecreationWorkload(this, plan, journal, stop)));
         if (plan.copiers() > 0) {
             int number = plan.copiers() + 1;
-            // Do not require commits with offsets in short runs, because the CopyWorkload's group member may never be
-            // assigned a partition.
+            // Require "commits with offsets" only in long runs. In a short run, the CopyWorkload's group member may
+            // never be assigned a partition.
             Activity first = journal.activity("first transaction protocol")
                     .require("commits")
                     .requireEvery(Duration.ofMinutes(3), "commits with offsets");

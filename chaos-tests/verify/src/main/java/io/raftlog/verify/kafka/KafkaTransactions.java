@@ -35,8 +35,8 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
     private static final int REQUEST_TIMEOUT_MS = 2_000;
 
     /**
-     * The value of {@code max.block.ms} for {@link Protocol#FIRST}. These producers use the default request timeout,
-     * which is longer. An unanswered commit therefore fails before the client can retry it.
+     * The value of {@code max.block.ms} for {@link Protocol#FIRST}. It is shorter than the default request timeout,
+     * which these producers use. An unanswered commit therefore fails before the client can retry it.
      */
     private static final int FIRST_PROTOCOL_MAX_BLOCK_MS = 10_000;
 
@@ -45,8 +45,8 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
         NEWEST,
         /**
          * The protocol of clients before Kafka 4.0. With it, a duplicate commit request can end the producer's next
-         * transaction, even on Kafka. A producer whose commit gets no response is therefore replaced before it can
-         * retry.
+         * transaction, even on a Kafka broker. So if a commit gets no response, the workload replaces the producer
+         * before the producer can retry.
          */
         FIRST
     }

@@ -26,7 +26,10 @@ import org.apache.kafka.common.requests.RequestHeader;
  * <p>Confined to one thread.
  */
 final class ProduceConnection implements AutoCloseable {
-    /** The first version of Produce with tagged fields, which Kafka has supported since 2.8. */
+    /**
+     * The version of Produce that this class sends. It is the first with tagged fields, and Kafka has supported it
+     * since 2.8.
+     */
     private static final short VERSION = 9;
 
     private static final int CONNECT_TIMEOUT_MS = 5_000;

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A topic whose operations are recorded in the history. Failed operations throw {@link RaftlogException}. The topic may
  * be deleted and recreated, and the history gives each incarnation its own name, such as {@code name~1}. The checker
- * therefore reports a record from an earlier incarnation as a phantom.
+ * therefore reports a record from an earlier incarnation as a phantom: a record that was never sent to this topic.
  *
  * <p>Confined to one thread.
  */
@@ -89,15 +89,18 @@ final class RecordedTopic {
         return usable;
     }
 
-    /** Returns the partition under the name of the current incarnation, as it appears in the history. */
+    /**
+     * Returns the partition as the history names it. The topic's name gets a suffix, such as {@code ~1}, that changes
+     * each time the topic is recreated.
+     */
     io.raftlog.model.TopicPartition recorded(TopicPartition partition) {
         return new io.raftlog.model.TopicPartition(name + "~" + incarnation, partition.partition());
     }
 
     /**
-     * Creates the next incarnation, with unlimited retention unless the settings specify a retention time. An existing
-     * topic is not reused, because a producer may have auto-created it with the wrong settings. In that case this
-     * method fails, and the caller must call {@link #delete}.
+     * Creates the topic anew, as its next incarnation. Retention is unlimited unless the settings specify a retention
+     * time. An existing topic is not reused, because a producer may have auto-created it with the wrong settings. If
+     * the topic exists, this method fails, and the caller must call {@link #delete}.
      */
     void create(Map<String, String> settings) {
         var topic = KafkaLibrary.newTopic(name, partitionCount, replicas, settings);
@@ -217,8 +220,8 @@ final class RecordedTopic {
 
     /** Polls until the consumer is assigned all partitions and has reached their current end offsets. */
     void readToEnd(Consumer<byte[], byte[]> consumer, Poller poller) {
-        // Querying the end offsets also makes the consumer find the current leaders. A former leader may still have an
-        // earlier incarnation of the topic.
+        // Querying the end offsets also makes the consumer find the current leaders. That matters because a former
+        // leader may still have a deleted topic of the same name.
         Map<TopicPartition, Long> ends = consumer.endOffsets(partitions());
         long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
         do {

@@ -48,7 +48,7 @@ abstract class TopicWorkload implements WorkloadClient {
         this.random = new Random(plan.seed() * 53 + name.hashCode());
     }
 
-    /** Runs one round while faults are being injected, including the pause after it. */
+    /** Runs one round and the pause that follows it. Called while faults are being injected. */
     abstract void round() throws InterruptedException;
 
     /** Runs the round after the last restart, which ends with the final scan. It is retried if it fails. */

@@ -41,7 +41,10 @@ final class TopicWriter implements AutoCloseable {
     private int producers;
     private int writes;
 
-    /** The producer's id in the history ({@code x.pid}). {@code program} counts its sends ({@code x.prog}). */
+    /**
+     * The producer's id in the history ({@code x.pid}). The next field, {@code program}, numbers the sends in program
+     * order ({@code x.prog}).
+     */
     private long producerId;
 
     private long program;

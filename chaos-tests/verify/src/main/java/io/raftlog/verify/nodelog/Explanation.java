@@ -84,7 +84,7 @@ enum Explanation {
             ".*java\\.io\\.IOException: Input/output error",
             Cause.FAILED_FSYNC),
 
-    /** On a full disk, compaction may even fail to create a file. */
+    /** Compaction may fail on a full disk, where it cannot even create its files. */
     COMPACTION_ON_A_FULL_DISK(
             "io.raftlog.broker.storage.CompactionScheduler",
             "\\S+ cannot be compacted; .*",
@@ -122,7 +122,7 @@ enum Explanation {
             "java\\.lang\\.IllegalStateException: currentTerm: expected == \\d+ but computed == \\d+",
             "",
             Cause.NONE),
-    /** The appender to a removed member was interrupted while it read an entry. */
+    /** A member was removed, and the leader's log appender for it was interrupted while reading an entry. */
     APPENDER_INTERRUPTED(
             "org.apache.ratis.server.raftlog.RaftLog",
             "\\S+: Failed readStateMachineData for .*",

@@ -23,7 +23,9 @@ public record TopicDescription(Topic topic, List<Partition> partitions) {
         return sum(status -> status.highWatermark() - status.logStartOffset());
     }
 
-    /** The size on disk of one replica of each partition; empty if a leader did not respond. */
+    /**
+     * The topic's size on disk, counting only the leader replica of each partition; empty if a leader did not respond.
+     */
     public OptionalLong sizeBytes() {
         return sum(ReplicaStatus::sizeBytes);
     }

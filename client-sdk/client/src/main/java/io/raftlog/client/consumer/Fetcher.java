@@ -69,9 +69,9 @@ public final class Fetcher implements AutoCloseable {
     }
 
     /**
-     * Starts fetching the partition at {@code offset}, and discards its earlier data. The last known leader epoch is
-     * kept if the offset is unchanged and the partition was not {@linkplain #stop stopped}. The leader needs that epoch
-     * to detect a log truncation.
+     * Starts fetching the partition at {@code offset}, and discards any fetch of it that is in progress. The last known
+     * leader epoch is kept if the offset is unchanged and the partition was not {@linkplain #stop stopped}. The leader
+     * needs that epoch to detect a log truncation.
      */
     public void read(TopicPartition partition, CachedTopic topic, long generation, long offset) {
         loop.execute(() -> {

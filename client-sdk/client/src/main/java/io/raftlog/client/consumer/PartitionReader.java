@@ -54,8 +54,8 @@ public final class PartitionReader {
     }
 
     /**
-     * Returns the current position if {@code offset} directly follows the last returned record. The position is then
-     * past any transaction markers and compaction gaps that the reader has skipped. Any other offset is returned
+     * Advances {@code offset} past the transaction markers and compaction gaps that the reader has skipped: if it
+     * directly follows the last returned record, the result is the current position. Any other offset is returned
      * unchanged.
      */
     public long nextAfter(long offset) {

@@ -230,7 +230,7 @@ public final class GroupSession implements Membership {
         Optional<Map<PartitionId, String>> assigned =
                 changes.size() < MAX_PENDING_CHANGES ? response.assignment() : Optional.empty();
         assigned.ifPresent(all -> all.forEach((partition, topic) -> {
-            // The coordinator has no name for a topic that was just deleted.
+            // The coordinator sends an empty name for a topic that was just deleted. Do not store that name.
             if (!topic.isEmpty()) {
                 topics.put(partition, topic);
             }

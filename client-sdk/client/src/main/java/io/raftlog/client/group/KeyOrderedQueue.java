@@ -50,7 +50,7 @@ public final class KeyOrderedQueue<R> {
             return record;
         }
 
-        /** Returns the number of processing attempts that have been started. */
+        /** Returns how many times the processing of this record has been started. */
         public int attempts() {
             return attempts;
         }
@@ -200,7 +200,7 @@ public final class KeyOrderedQueue<R> {
         return work.running == 0;
     }
 
-    /** Whether {@link #drain} was called for the partition. */
+    /** Whether {@link #drain} was called for the partition, so that no more of its records start. */
     public boolean isLeaving(TopicPartition partition) {
         PartitionWork<R> work = partitions.get(partition);
         return work != null && work.leaving;

@@ -15,9 +15,9 @@ public record MemberHeartbeat(int epoch, Extent extent, GroupSubscription subscr
     public enum Extent {
         /** All fields. Used when the subscription has changed or the last response may have been lost. */
         ALL,
-        /** The fields of {@link #ALIVE} plus the owned partitions. Used when the owned partitions have changed. */
+        /** The fields of {@link #ALIVE} plus the owned partitions. Used when that set has changed. */
         HELD,
-        /** Only the member's id, epoch and progress. */
+        /** Only the member's id and epoch, and its application's progress: the idle time and the records in flight. */
         ALIVE
     }
 

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the assignment changes of a consumer group to the consumer. Offset lookups, commits and releases run in the
- * background, and unaffected partitions are read meanwhile.
+ * Applies the assignment changes of a consumer group to the consumer. Offset lookups, offset commits and the release of
+ * revoked partitions run in the background, and unaffected partitions are read meanwhile.
  *
  * <p>Confined to the consumer's thread, except for {@link #held}.
  */

@@ -19,7 +19,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes records whose last retry failed to the dead letter topic. If there is no such topic, the subscription stops.
+ * Writes a record to the dead letter topic when its last retry has failed. If no such topic is configured, the failure
+ * stops the subscription.
  */
 final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCloseable {
     private static final int MAX_REASON_LENGTH = 1_000;
@@ -34,8 +35,8 @@ final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCl
             // Fail fast if the topic does not exist, rather than when the first record fails.
             Failures.await(router.metadata().topic(topic.get()));
             this.topic = topic.get();
-            // The producer must stay open until the handler has finished all records. It is not registered with the
-            // client, which could close it earlier.
+            // The producer must stay open until the handler has finished all records. It is therefore not registered
+            // with the client, which could close it earlier.
             this.producer = new TypedProducerBuilder<>(
                             router, Serdes.bytes(), Serdes.bytes(), ConcurrentHashMap.newKeySet())
                     .build();

@@ -9,7 +9,7 @@ import java.util.function.Function;
  * The group settings of a consumer.
  *
  * @param commitInterval how often processed offsets are committed automatically; zero for never
- * @param commits wraps the plain {@link GroupCommits}, for example to add transactions
+ * @param commits a function that decorates the {@link GroupCommits}, for example to commit offsets in transactions
  */
 record GroupOptions(
         StartFrom start,

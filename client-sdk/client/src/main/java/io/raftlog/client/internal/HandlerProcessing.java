@@ -182,8 +182,8 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
                 && task.attempts() <= options.retryDelays().size()) {
             Duration delay = options.retryDelays().get(task.attempts() - 1);
             synchronized (this) {
-                // Each attempt takes a permit. Give this one back, so that a retried record uses only one permit in
-                // total.
+                // Permits limit how many records may be started, but every attempt takes one. Return the failed
+                // attempt's permit, so that a retried record counts only once.
                 permits = permits == Long.MAX_VALUE ? permits : permits + 1;
                 work.park(task, timer.clock().nanoTime(), delay.toNanos());
             }

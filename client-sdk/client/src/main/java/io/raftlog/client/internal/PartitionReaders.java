@@ -104,7 +104,8 @@ final class PartitionReaders<K, V> {
 
     private void fetchFrom(TopicPartition partition, long offset) {
         Read target = require(partition);
-        // Each seek uses a new generation, so that late responses for an earlier position are discarded.
+        // Each seek gets a new generation number, which its fetches carry, so that late responses for an earlier
+        // position are discarded.
         target.reader.seek(offset, ++generations);
         if (!target.suspended) {
             fetcher.read(partition, target.topic, generations, offset);
@@ -115,7 +116,10 @@ final class PartitionReaders<K, V> {
         return require(partition).reader.position();
     }
 
-    /** See {@link PartitionReader#nextAfter}. */
+    /**
+     * Advances {@code offset} past any markers and gaps that the partition's reader has skipped; see
+     * {@link PartitionReader#nextAfter}.
+     */
     long nextAfter(TopicPartition partition, long offset) {
         Read read = reads.get(partition);
         return read == null ? offset : read.reader.nextAfter(offset);
@@ -184,7 +188,8 @@ final class PartitionReaders<K, V> {
             Optional<FetchEvent.Failed> error = each.reader.error();
             if (error.isPresent() && !each.isPaused()) {
                 long position = each.reader.position();
-                // The error has stopped fetching. The code below restarts it, so that a later poll can succeed.
+                // Fetching from this partition stopped at the error. The code below restarts the fetching, so that a
+                // later poll can succeed.
                 FetchEvent.Failed why = error.get();
                 if (why.failure().code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
                     fetchFrom(each.name, position);
@@ -223,7 +228,7 @@ final class PartitionReaders<K, V> {
                 }
             }
         }
-        // Partitions that were served move to the end, for fairness.
+        // Move the partitions that returned records to the end, so that the next poll reads the others first.
         for (TopicPartition partition : read.keySet()) {
             Read served = reads.remove(partition);
             if (served != null) {

@@ -7,7 +7,7 @@ import io.raftlog.client.routing.Failures;
 import io.raftlog.model.TopicPartition;
 import java.util.concurrent.CompletableFuture;
 
-/** The future of a record that was handed to the sender. */
+/** The future that {@code send} returns for a record. It completes when the record is acknowledged or fails. */
 final class PendingRecord extends CompletableFuture<RecordMetadata> implements DeliveryCallback {
     private final TopicPartition topicPartition;
     private final long timestamp;

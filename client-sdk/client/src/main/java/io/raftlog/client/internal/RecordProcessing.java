@@ -22,7 +22,10 @@ interface RecordProcessing<K, V> {
     /** The offset after the last delivered record. */
     OptionalLong delivered(TopicPartition partition);
 
-    /** Stops starting records of the partition. Returns true if none of its records is still being processed. */
+    /**
+     * Stops the processing of further records of the partition. Returns true if none of its records is still being
+     * processed.
+     */
     boolean drain(TopicPartition partition);
 
     /** Removes the state of a partition that is no longer assigned. */

@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits the offsets of a group member atomically with the output of the processed records. The coordinator refuses
- * the whole transaction of a member that has lost one of the partitions.
+ * Commits the offsets of a group member atomically with the output of the processed records. If the member no longer
+ * owns one of the partitions, the coordinator refuses the whole transaction.
  *
  * <p>Output is kept in memory until it is committed. After a failed commit, the next commit resends that output, so
  * this member does not process the records again. If the outcome of a commit is unknown, this class fetches the
@@ -80,7 +80,7 @@ final class TransactionalCommits implements OffsetCommits {
         this.executor = executor;
     }
 
-    /** Creates the sender for the output of a member. */
+    /** Creates the sender for the records that a group member produces in its transactions. */
     static RecordSender sender(ClusterRouter router) {
         return RecordSender.ofTransactions(
                 router,
@@ -193,7 +193,8 @@ final class TransactionalCommits implements OffsetCommits {
         if (inDoubt.isEmpty()) {
             return;
         }
-        // Beginning a new transaction fences the old one, so the old transaction's outcome cannot change afterwards.
+        // A begin request without partitions fences the old transaction, so its outcome cannot change after the
+        // committed offsets are read.
         begin(List.of());
         Map<OwnedPartition, Long> committed = new HashMap<>();
         commits.committed(inDoubt.keySet()).join().forEach((partition, offset) -> {

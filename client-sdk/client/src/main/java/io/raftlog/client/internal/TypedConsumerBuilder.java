@@ -234,7 +234,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
 
     private HandlerSubscription<K, V> subscription(
             HandlerProcessing<K, V> work, GroupOptions options, AutoCloseable resource) {
-        // The consumer is not registered with the client, because the subscription closes it.
+        // The subscription closes its consumer, so the consumer is not added to the resources that the client closes.
         return new HandlerSubscription<>(
                 subscribed(work, ConcurrentHashMap.newKeySet(), options), work, resource, open);
     }

@@ -21,7 +21,7 @@ final class BatchArrays implements ByteArrays {
 
     BatchArrays(int batchBytes, long bufferBytes) {
         // The sizes double, so a set of one array per size takes less than 3 * batchBytes. The pool may take an eighth
-        // of the buffer, so the divisor is 3 * 8 = 24.
+        // of the buffer, so BUFFER_PER_LENGTH is 3 * 8 = 24.
         int perLength = (int) Math.max(1, Math.min(1_000, bufferBytes / BUFFER_PER_LENGTH / batchBytes));
         for (int length = RecordBatchBuilder.FIRST_CAPACITY; length < batchBytes; length *= 2) {
             free.put(length, new ArrayBlockingQueue<>(perLength));

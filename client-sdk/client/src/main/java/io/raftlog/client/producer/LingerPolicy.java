@@ -22,7 +22,7 @@ record LingerPolicy(long lingerNanos, long neverNanos) {
     /** Returns the age at which the open batch is sent even if it is not full. */
     long dueNanos(PartitionLane lane) {
         if (!lane.hasRoom()) {
-            // The lane cannot send another batch now, so keep this one open to accept more records.
+            // The partition cannot take another batch in flight now, so keep this batch open to accept more records.
             return neverNanos;
         }
         return lane.isEmpty() ? lingerNanos : Math.max(lingerNanos, MAX_IN_FLIGHT_LINGER_NANOS);

@@ -60,9 +60,9 @@ final class PartitionLane {
     private boolean draining;
 
     /**
-     * The last identity that was abandoned because a batch failed with an unknown outcome, together with that failure.
-     * The leader may refuse later batches of this identity as out of order, and their errors then name this failure as
-     * the cause.
+     * The last producer identity (id and epoch) that was abandoned because a batch failed with an unknown outcome,
+     * together with that failure. If the leader refuses later batches of that identity as out of order, their errors
+     * name that failure as the cause.
      */
     private @Nullable Abandoned abandoned;
 
@@ -91,7 +91,7 @@ final class PartitionLane {
         return pending.isEmpty();
     }
 
-    /** Whether one more batch could be sent at once. */
+    /** Whether one more batch could be sent immediately. */
     boolean hasRoom() {
         return pending.size() < maxInFlight && !isPipelineFull();
     }
@@ -192,7 +192,7 @@ final class PartitionLane {
         if (!batch.isOpen() || attempt < batch.firstAttempt) {
             return;
         }
-        // A success is accepted even if it is the late response to an earlier attempt.
+        // Accept a success even if it is the late response to an earlier attempt: the batch is in the log either way.
         markWaiting(batch);
         batch.status = Status.APPENDED;
         failures.appended();
@@ -270,8 +270,8 @@ final class PartitionLane {
     }
 
     /**
-     * Requeues the in-flight batches after a connection failure. If the failure is definite, the connection was never
-     * established, and the batches are not in doubt.
+     * Requeues the in-flight batches after a connection failure. A definite failure means that the connection was never
+     * established, so this attempt cannot have appended the batches.
      */
     void onDisconnect(Failure why) {
         failures.disconnected(why);
@@ -330,8 +330,8 @@ final class PartitionLane {
                 && (abandoned == null || !abandoned.identity().equals(batch.identity))) {
             abandoned = new Abandoned(batch.identity, failure);
         }
-        // Later batches that are in doubt keep the old identity, so that their retries are deduplicated. Batches that
-        // were definitely not appended get a new identity.
+        // Later batches that may have been appended keep the old producer id and epoch, so that their retries are
+        // deduplicated. Batches that were definitely not appended get a new producer identity.
         for (int i = pending.indexOf(batch) + 1; i < pending.size(); i++) {
             if (pending.get(i).status == Status.WAITING && !pending.get(i).isInDoubt()) {
                 notAppendedFrom(i);

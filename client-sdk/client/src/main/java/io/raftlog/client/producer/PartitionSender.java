@@ -167,7 +167,7 @@ final class PartitionSender {
 
     /**
      * Closes the open batch if its linger time has elapsed, and fails batches whose deadline has passed. Then sends the
-     * batches that the lane allows, and completes the settled batches.
+     * batches that {@link PartitionLane} allows, and completes the futures of batches that have succeeded or failed.
      */
     void pump() {
         long now = router.clock().nanoTime();
@@ -269,7 +269,8 @@ final class PartitionSender {
                 break;
             }
             if (bytes.remaining() > RecordBatch.MAX_BYTES) {
-                // Failing this batch also requeues the batches that follow it in the request.
+                // Failing this batch also requeues the batches that follow it in the request, so the loop can stop
+                // here.
                 lane.refused(batch, batch.attempts, tooLarge(bytes.remaining()));
                 break;
             }
@@ -345,8 +346,9 @@ final class PartitionSender {
     }
 
     /**
-     * Called periodically to fail batches whose deadline has passed. If the leader is stalled and a newer leader is
-     * known, it also switches to the newer leader. Returns whether the leader is stalled.
+     * Called periodically to fail batches whose deadline has passed. Returns whether the leader is stalled, that is, a
+     * batch has been in flight for longer than {@code stallNanos}. In that case the sender switches to a newer leader,
+     * if one is known.
      */
     boolean sweep(long stallNanos) {
         long now = router.clock().nanoTime();

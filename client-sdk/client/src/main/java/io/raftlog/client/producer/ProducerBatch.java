@@ -108,7 +108,7 @@ final class ProducerBatch {
         return status == Status.WAITING || status == Status.IN_FLIGHT;
     }
 
-    /** Encodes the batch with the identity and sequence that the lane assigned. */
+    /** Encodes the batch with the producer identity and sequence number that {@link PartitionLane} assigned. */
     ByteBuffer encode() {
         ProducerIdentity stamped = identity;
         if (stamped == null) {

@@ -93,7 +93,10 @@ public final class RecordSender implements AutoCloseable {
         return new RecordSender(router, settings, true);
     }
 
-    /** Assigns all later records to this transaction. The records of the previous transaction must be settled first. */
+    /**
+     * Assigns all later records to this transaction. Every record of the previous transaction must have been
+     * acknowledged or have failed first.
+     */
     public void begin(ProducerIdentity transaction) {
         loop.execute(() -> {
             firstIdentity = transaction;
@@ -321,7 +324,10 @@ public final class RecordSender implements AutoCloseable {
         }
     }
 
-    /** Provides this sender's operations to the partition senders. Confined to the event loop. */
+    /**
+     * The callbacks through which each {@link PartitionSender} uses this {@code RecordSender}. Confined to the event
+     * loop.
+     */
     private final class Owner implements PartitionSender.Owner {
         @Override
         public void send(
@@ -340,8 +346,8 @@ public final class RecordSender implements AutoCloseable {
         public void findIdentity(PartitionSender sender, boolean fresh) {
             ProducerIdentity first = firstIdentity;
             if (fresh && transactional) {
-                // A fresh identity is requested only after a batch has failed. The transaction is then incomplete, so
-                // its remaining batches must fail too.
+                // A fresh identity (producer id and epoch) is requested only after a batch has failed. The transaction
+                // is then incomplete, so its remaining batches must fail too.
                 loop.execute(() -> sender.failAll(Failure.of(
                         ErrorCode.INVALID_TRANSACTION_STATE,
                         "an earlier batch of the transaction was not appended to "

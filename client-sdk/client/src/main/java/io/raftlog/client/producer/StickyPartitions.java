@@ -78,7 +78,8 @@ final class StickyPartitions {
 
     /**
      * Called when a batch was sent before it was full. Switches to the next partition only if the current one has been
-     * used for {@link #MAX_STICKY_NANOS}, so that the next batch has a chance to fill.
+     * used for {@link #MAX_STICKY_NANOS}. Until then the producer stays on the partition, so that its next batch has a
+     * chance to fill.
      */
     void mayLeave(CachedTopic topic, int partition, long nowNanos) {
         StickyState known = states.get(topic.id());

@@ -13,8 +13,8 @@ public final class Backoff {
     private static final long INITIAL_NANOS = Duration.ofMillis(10).toNanos();
     private static final long MAX_NANOS = Duration.ofMillis(200).toNanos();
     /**
-     * The step at which the backoff of a leader search levels off. The delay then stays at 40 ms for about a second
-     * before it grows again.
+     * The backoff step at which the delay of a leader search stops doubling for a while. The delay stays at 40 ms for
+     * about a second before it grows again.
      */
     private static final int PLATEAU_STEP = 3;
 

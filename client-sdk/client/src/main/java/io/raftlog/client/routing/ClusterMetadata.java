@@ -155,8 +155,8 @@ public final class ClusterMetadata {
     }
 
     /**
-     * Falls back to a stale response when no node had a current one. If there is no response at all, throws the
-     * failure.
+     * Returns the stale metadata {@code older}, as a fallback when no node had current metadata. If there is none
+     * either, throws the failure.
      */
     private static CachedCluster orElse(@Nullable CachedCluster older, Throwable thrown) {
         if (older == null) {
@@ -166,8 +166,8 @@ public final class ClusterMetadata {
     }
 
     /**
-     * Accepts a response that is older than the cache. The response replaces the cached metadata only if the cache has
-     * not changed since the request was sent.
+     * Accepts a response that is older than the cache, as a last resort when no node had a current one. The response
+     * replaces the cached metadata only if the cache has not changed since the request was sent.
      *
      * @param known the version that was cached when the request was sent
      */
@@ -199,7 +199,10 @@ public final class ClusterMetadata {
         });
     }
 
-    /** Caches a topic from an admin change or an up-to-date read, so that later calls see that state at once. */
+    /**
+     * Caches the topic description that an admin change or an up-to-date read has returned, so that later calls see it
+     * at once.
+     */
     public CachedTopic changed(TopicInfo topic) {
         CachedTopic changed = CachedTopic.of(topic);
         synchronized (this) {
@@ -232,7 +235,7 @@ public final class ClusterMetadata {
      * {@code WRONG_CLUSTER} if no node responds.
      */
     CompletableFuture<NodeAddress> probe(List<NodeAddress> candidates) {
-        // Request a single topic to keep the response small. An empty list would return all topics.
+        // Any response will do, so request a single topic to keep it small. Requesting none would return all topics.
         Set<String> one = view.topics().keySet().stream().limit(1).collect(Collectors.toSet());
         return HedgedCall.firstResponse(candidates, node -> request(node, one).thenApply(response -> node), timer);
     }

@@ -8,8 +8,8 @@ public interface ProduceListener {
     void refused(long correlationId, Failure failure);
 
     /**
-     * Called when the stream has failed. This is the last call, and it is made at most once. A definite failure means
-     * that no connection was established, so nothing was sent.
+     * Called when the stream has failed. This is the last call, and it is made at most once. The outcome of the failure
+     * is known only if no connection was established, so that nothing was sent.
      */
     void broken(Failure failure);
 }

@@ -9,7 +9,7 @@ public enum TopicEnd {
     CREATED_AGAIN;
 
     /**
-     * Creates the failure for a request to the old topic.
+     * Creates the failure for a request to the deleted topic.
      *
      * @param advice the hint to include if the topic was recreated
      */

@@ -69,8 +69,8 @@ final class WrongPort {
     }
 
     /**
-     * Guesses the node's client port. The guess assumes that the client port differs from its default by as much as the
-     * given port differs from {@code defaultPort}.
+     * Guesses the node's client port. The guess assumes that all of the node's ports are shifted from their defaults by
+     * the same amount. {@code defaultPort} is the default for the kind of port that was given.
      */
     private static int sibling(NodeAddress given, int defaultPort) {
         return DefaultPorts.CLIENT + given.port() - defaultPort;

@@ -59,7 +59,10 @@ final class ClusterCleanup implements AutoCloseable {
         }
     }
 
-    /** Lets the shell exit. Must be called only after the cluster was destroyed. */
+    /**
+     * Closes the pipe, so that the watchdog shell exits. The cluster must already be destroyed, or the shell destroys
+     * it.
+     */
     @Override
     public void close() {
         try {

@@ -62,7 +62,7 @@ final class Distribution {
         return folder.resolve(main);
     }
 
-    /** Returns a hash of the entries, which distinguishes different builds of the same version. */
+    /** Returns a hash of the jar's entries, which distinguishes different builds of the same version. */
     private static int contents(List<JarEntry> entries) {
         return entries.stream()
                 .map(entry -> entry.getName() + entry.getCrc())

@@ -51,16 +51,16 @@ public final class LeaderBalancer {
     private final IntPredicate mayLead;
     private final Function<PartitionId, CompletableFuture<?>> appendNoOp;
     /**
-     * The recent no-op entry of each partition: either still in flight when the current pass began, or proposed during
-     * the pass.
+     * The no-op entry that was proposed in each partition to learn its followers' positions. A completed one is removed
+     * when the next pass begins, so a partition has at most one in flight.
      */
     private final Map<PartitionId, CompletableFuture<?>> noOps = new HashMap<>();
     /**
-     * The number of consecutive passes in which each partition's preferred leader was eligible. The count is negative
-     * during a backoff.
+     * The number of consecutive passes in which each partition's preferred leader was eligible to take over. A backoff
+     * is stored as a negative count, which takes more passes to reach the threshold.
      */
     private final Map<UUID, Integer> eligiblePasses = new HashMap<>();
-    /** How many passes ago the leadership of a partition was transferred. */
+    /** For each partition, the number of balancer passes since its leadership was transferred. */
     private final Map<UUID, Integer> passesSinceTransfer = new HashMap<>();
     /** The high watermark of each partition at the last pass. */
     private final Map<UUID, Long> committed = new HashMap<>();
@@ -127,7 +127,7 @@ public final class LeaderBalancer {
     /** Returns whether this node leads the partition and the preferred leader is ready to take over. */
     private boolean mayTakeOver(PartitionId id, int preferred) {
         if (preferred == nodeId || !mayLead.test(preferred)) {
-            // These checks come first, because reading a group's status costs a hundred times as much.
+            // Check this before reading the group's status, which costs a hundred times as much.
             return false;
         }
         RaftGroupStatus status = groups.status(id.asUuid()).orElse(null);

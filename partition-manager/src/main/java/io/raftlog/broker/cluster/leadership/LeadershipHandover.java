@@ -34,8 +34,9 @@ public final class LeadershipHandover {
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
     /**
-     * The transfers attempted so far. A transfer is never retried. If this node still leads the group afterwards, the
-     * successor has failed, or it has returned the leadership because it is stopping too.
+     * The transfers attempted so far. A transfer is never retried, because a retry would not help: if this node still
+     * leads the group afterwards, the successor has either failed, or returned the leadership because it is stopping
+     * too.
      */
     private final Set<Transfer> tried = new HashSet<>();
 

@@ -25,7 +25,10 @@ public interface RaftGroups {
 
     void join(UUID groupId, List<RaftMember> voters) throws IOException;
 
-    /** Makes this node's replica the only voter, from this term on, and opens it. A missing replica is created. */
+    /**
+     * Makes this node's replica the only voter, starting with {@code term}, and opens the replica. A missing replica is
+     * created.
+     */
     void takeOver(UUID groupId, int nodeId, long term) throws IOException;
 
     void remove(UUID groupId) throws IOException;

@@ -55,15 +55,16 @@ public final class ClusterClock implements InstantSource {
     }
 
     /**
-     * Returns the upper median of the clocks. The limit for future timestamps uses this value, so that a node whose own
-     * clock is behind does not refuse valid timestamps.
+     * Returns the median of the nodes' clocks. For an even number of clocks, this is the later of the two middle
+     * values, while {@link #millis} returns the earlier. The limit for future timestamps uses this value, so that a
+     * node whose own clock is behind does not refuse valid timestamps.
      */
     public long laterMillis() {
         long[] clocks = clocks();
         return clocks[clocks.length / 2];
     }
 
-    /** The current time of all clocks, in ascending order. */
+    /** The current time on each node's clock, in milliseconds and in ascending order. */
     private synchronized long[] clocks() {
         long monotonicMs = monotonicMs();
         long[] clocks = new long[others.size() + 1];

@@ -54,7 +54,8 @@ final class FailoverElection {
         private long grantValidUntilMs;
         /**
          * Whether the candidate that got this node's pre-vote is a better candidate than this node. A worse candidate
-         * can get the pre-vote too, for example with the request's {@code override} flag.
+         * can get the pre-vote too, for example if its request sets {@code override}, which tells this node not to put
+         * itself first.
          */
         private boolean grantedToBetterCandidate;
 
@@ -115,7 +116,10 @@ final class FailoverElection {
         replicas = seen;
     }
 
-    /** Returns whether the group has a leader other than the suspected node, or the local replica is not a voter. */
+    /**
+     * Returns whether the group has a leader other than the suspected node. Also returns true if the local replica is
+     * not a voter, because it cannot start an election.
+     */
     private boolean hasOtherLeader(ElectableReplica replica) {
         boolean led = replica.leaderId() != 0 && replica.leaderId() != suspectId;
         return led || !replica.voters().contains(self);
@@ -187,7 +191,7 @@ final class FailoverElection {
             state.deferredSinceMs = state.deferredSinceMs == null ? nowMs : state.deferredSinceMs;
             return false;
         } else if (preVotes.containsValue(PreVote.HAS_LEADER)) {
-            // The group already has a new leader, which will soon contact this replica.
+            // The group already has a new leader, which will soon contact this replica, so start no election.
             state.nextPreVoteAtMs = nowMs + settings.preVoteBackoffMs();
             return false;
         }

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the heartbeats of one node on a dedicated thread. When the stream ends, the thread reconnects at once,
- * because a refused connection proves that the node's process has ended.
+ * Receives the heartbeats of one node on a dedicated thread. When the stream ends, the thread reconnects at once. This
+ * detects a crash quickly, because a refused connection proves that the node's process has ended.
  *
  * <p>Thread-safe.
  */

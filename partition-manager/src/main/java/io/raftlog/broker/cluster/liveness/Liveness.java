@@ -78,7 +78,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private final Map<Integer, CompletableFuture<Boolean>> probes = new ConcurrentHashMap<>();
 
     /**
-     * @param clusterClock receives the clocks of the other nodes
+     * @param clusterClock receives the clock readings of the other nodes
      * @param metadata receives the metadata versions of the other nodes
      */
     public Liveness(

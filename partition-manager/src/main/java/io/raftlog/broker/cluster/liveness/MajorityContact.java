@@ -33,8 +33,8 @@ public record MajorityContact(int nodeId, Supplier<Set<Integer>> voters, Supplie
                 .filter(peer -> peer.state() != PeerHealth.State.HEARD && peer.heartbeatAgeMs() >= TIMEOUT.toMillis())
                 .toList();
         int inContact = others.size() - silent.size() + (all.contains(nodeId) ? 1 : 0);
-        // Report nothing if no peer has gone silent. This covers the first node of a new cluster, because the other
-        // founding nodes are not monitored until they register.
+        // Report nothing if no peer has gone silent. Otherwise the first node of a new cluster would report a lost
+        // majority, because it does not monitor the other founding nodes until they register.
         if (silent.isEmpty() || inContact > all.size() / 2) {
             return Optional.empty();
         }

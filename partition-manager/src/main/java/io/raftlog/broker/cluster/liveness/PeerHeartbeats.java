@@ -60,7 +60,7 @@ final class PeerHeartbeats {
         failure = reason;
     }
 
-    /** Records that the stream was refused, which means that the node is down, starting or stopping. */
+    /** Records that the heartbeat stream was refused, which means that the node is down, starting or stopping. */
     void refused(String reason, long nowMs) {
         broken(reason, nowMs);
         refused = true;

@@ -9,8 +9,8 @@ import java.util.UUID;
 
 /**
  * Decides whether a node can be added to a Raft group: two consecutive checks must find the group open on that node.
- * Ratis 3.3.0 cannot open a group on a node to which the group's leader is already sending; the node would have to be
- * restarted.
+ * The group must be open first, because Ratis 3.3.0 cannot open it once its leader is sending to the node. The node
+ * would then have to be restarted.
  *
  * <p>Confined to one thread.
  */
@@ -24,7 +24,10 @@ final class JoinReadiness {
         this.groups = groups;
     }
 
-    /** Probes each node that is not a voter yet. May block for seconds. */
+    /**
+     * Returns whether each wanted node that is not a voter yet had its replica open in two consecutive calls. Probes
+     * those nodes, and so may block for seconds.
+     */
     boolean areReady(UUID group, List<RaftMember> wanted, Set<Integer> voters) {
         boolean ready = true;
         for (RaftMember member : wanted) {

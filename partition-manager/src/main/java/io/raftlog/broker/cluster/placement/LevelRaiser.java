@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Decides when the cluster level is raised automatically: once every node has supported the next level for a day. Until
- * then any node can be downgraded.
+ * Decides when the cluster level is raised automatically: once every node has supported the next level for a day. The
+ * delay leaves time to downgrade a node, which is possible only until the level is raised.
  *
  * <p>Confined to one thread.
  */

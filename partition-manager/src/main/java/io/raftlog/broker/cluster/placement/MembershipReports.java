@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes reports, the commands of this node's background tasks, to the metadata group. Callers do not wait for the
- * reply: they repeat a report until the local copy of the metadata reflects it. A repetition is dropped while the
- * report is in flight, so that copies do not pile up when the metadata group is slow.
+ * Proposes the commands of this node's background tasks to the metadata group. These commands are called reports.
+ * Callers do not wait for the reply: they repeat a report until the local copy of the metadata reflects it. A
+ * repetition is dropped while the report is in flight, so that copies do not pile up when the metadata group is slow.
  *
  * <p>Thread-safe.
  */
@@ -60,7 +60,7 @@ public final class MembershipReports {
 
     /**
      * Returns the key by which a report is deduplicated. All {@code ReplicasBegun} reports share one key, because a new
-     * one lists the replicas of the pending one again.
+     * report repeats all replicas of the report that is still in flight.
      */
     private static Object keyOf(Command command) {
         return command.getMembership().hasReplicasBegun()

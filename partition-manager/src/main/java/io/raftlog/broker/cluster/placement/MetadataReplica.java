@@ -58,13 +58,16 @@ public final class MetadataReplica {
     private final boolean founder;
     private final Function<RaftMember, RemoteGroupState> probe;
     private String lastAwaited = "";
-    /** Whether the cluster knows that this node's replica is lost. */
+    /**
+     * Whether {@link #discard} has deleted this node's lost replica, which means that the cluster has recorded the
+     * loss.
+     */
     private boolean discarded;
 
     /**
      * @param nodeId this node
      * @param joined whether this node was added to the group later, and is not a founding member
-     * @param probe fetches another node's state of the group
+     * @param probe asks another node for the state of its metadata replica
      */
     public MetadataReplica(
             int nodeId,
@@ -151,7 +154,7 @@ public final class MetadataReplica {
         return State.OPEN;
     }
 
-    /** Creates an empty replica. Call this once the cluster allows this node to be added to the group. */
+    /** Creates an empty replica. Call this only after the cluster has allowed this node to be added to the group. */
     void join() throws IOException {
         group.join();
     }

@@ -128,8 +128,8 @@ public final class Registration {
     }
 
     /**
-     * Raises a new cluster to the highest level, because it has no data yet that an older raftlog version would have to
-     * read.
+     * Raises a new cluster to the highest cluster level. This is safe because the cluster has no data yet that an older
+     * raftlog version would have to read.
      */
     private void raiseNewCluster() throws InterruptedException, ExecutionException, TimeoutException {
         // Confirm with a barrier entry in the metadata log that the cluster is really new. In an existing cluster,

@@ -109,8 +109,8 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
     }
 
     /**
-     * Returns the backlog without the given step. A failed step does not use up the turn of its sort order, so it does
-     * not delay the following steps.
+     * Returns the backlog without the given step. Only a successful step is counted. So after a failed opening, the
+     * same sort order chooses the next replica instead of losing its turn.
      */
     ReplicaBacklog after(Step step, boolean succeeded) {
         int done = succeeded ? 1 : 0;
@@ -120,14 +120,14 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
     }
 
     /**
-     * Whether each of the three sort orders has chosen a replica to open. From then on, a backlog from newer metadata
-     * may replace this one.
+     * Whether each of the three sort orders has opened a replica, or more than three replicas were deleted. From then
+     * on, a backlog from newer metadata may replace this one.
      */
     boolean hasCompletedRound() {
         return opened >= ORDERS.size() || deleted > ORDERS.size();
     }
 
-    /** The partitions of all remaining steps. */
+    /** The partitions whose replicas still have to be opened or deleted. */
     Set<PartitionId> partitions() {
         return Stream.<Step>concat(missing.stream(), obsolete.stream())
                 .map(Step::partition)

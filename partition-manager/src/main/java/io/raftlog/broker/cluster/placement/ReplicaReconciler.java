@@ -57,7 +57,7 @@ public final class ReplicaReconciler {
     /** The last failure of each replica, so that a recurring failure is logged only once. */
     private final Map<PartitionId, String> failing = new HashMap<>();
 
-    /** The failures that have recurred in a retry. */
+    /** The latest failure of each replica whose retry has failed too. Only these failures are reported as notices. */
     private final Map<PartitionId, String> recurring = new ConcurrentHashMap<>();
 
     private final Set<PartitionId> unknownGroups = new HashSet<>();
@@ -125,7 +125,8 @@ public final class ReplicaReconciler {
                 missing.add(id);
             }
         }
-        // If the node's capacity was lowered, the replicas that it already had are still opened.
+        // Leave room for all assigned replicas, so that they are opened even if the node's capacity was lowered after
+        // they were assigned.
         int capacity = Math.max(
                 assigned.size(),
                 image.node(nodeId).map(RegisteredNode::capacity).orElse(0));
@@ -286,7 +287,8 @@ public final class ReplicaReconciler {
     }
 
     private void requestRebuild(PartitionId quarantined, MetadataImage image) {
-        // A quarantine does not count as a failure, because the node can serve all its other replicas.
+        // Do not count a quarantine as a failure. A recurring failure makes the node unready, but this node can still
+        // serve all its other replicas.
         failing.remove(quarantined);
         // Postpone the rebuild while the partition is being reassigned to another node. That reassignment may remove
         // this replica anyway.
@@ -338,7 +340,8 @@ public final class ReplicaReconciler {
     }
 
     /**
-     * Reports the replicas that were moved off this node and whose files have been deleted, possibly before a crash.
+     * Tells the metadata group which of the replicas that were moved off this node have been deleted. This includes
+     * replicas that were deleted just before a crash, and so were never reported.
      */
     private void reportDeleted(Set<PartitionId> assigned, MetadataImage image) {
         image.membership().departed().forEach((partition, nodeIds) -> {

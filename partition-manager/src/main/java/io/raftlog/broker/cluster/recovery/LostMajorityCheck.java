@@ -80,8 +80,8 @@ public final class LostMajorityCheck {
     }
 
     /**
-     * Only nodes that respond count as having lost their replica, because a silent node may come back with its replica
-     * intact.
+     * Returns a notice if the metadata group has lost its majority. Only nodes that respond count as having lost their
+     * replica, because a silent node may come back with its replica intact.
      */
     static Optional<StatusNotice> noticeOf(Map<Integer, MetadataPresence> nodes) {
         Optional<StatusNotice> notice = Optional.empty();

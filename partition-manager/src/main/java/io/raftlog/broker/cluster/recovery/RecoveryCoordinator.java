@@ -69,7 +69,7 @@ public final class RecoveryCoordinator {
     /**
      * Plans a recovery, and begins it if {@code apply} is set. Once it has begun, the nodes complete it themselves.
      *
-     * @param planId see {@link RecoveryPlan#refusal}
+     * @param planId the id of the plan that the operator has seen; see {@link RecoveryPlan#refusal}
      */
     public CompletableFuture<RecoveryPlan> recover(String planId, boolean apply) {
         if (!running.compareAndSet(false, true)) {
@@ -198,8 +198,9 @@ public final class RecoveryCoordinator {
     }
 
     /**
-     * Recovers partitions while the metadata group still has a quorum, by proposing a command to it. The command is
-     * proposed in the new generation, so a node can receive it only after it has fenced the lost nodes.
+     * Recovers partitions while the metadata group still has a quorum, by proposing a command to it. This node begins
+     * the cluster's new generation first. Another node can therefore receive the command only after joining that
+     * generation, which fences the lost nodes.
      */
     private void recoverPartitions(RecoveryPlan shown, List<RaftMember> survivors) {
         try {

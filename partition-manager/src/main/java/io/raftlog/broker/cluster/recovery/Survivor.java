@@ -57,8 +57,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's part in a recovery: it reports its replicas, and executes the order of the {@link RecoveryCoordinator}.
- * It needs no quorum, and the node need not be ready.
+ * This node's part in a recovery: it reports its replicas, and carries out the instructions of the
+ * {@link RecoveryCoordinator}. It needs no quorum, and the node need not be ready.
  *
  * <p>Thread-safe.
  */
@@ -79,7 +79,7 @@ public final class Survivor implements AutoCloseable {
     private static final PeerPort.Method<RecoveryOrder, Empty> CONFIRM =
             PeerPort.Method.forAnyNode("recovery-confirm", RecoveryOrder.parser(), Empty.parser());
 
-    /** The highest term that a new replica accepts. */
+    /** The highest term in which a recovery may continue, because a new replica accepts no higher term. */
     private static final long MAX_TERM = 1L << 30;
 
     private static final int MAX_QUEUED_CALLS = 4;
@@ -110,8 +110,8 @@ public final class Survivor implements AutoCloseable {
     private record Replayed(EntryPosition last, ByteString image) {}
 
     /**
-     * Caches the latest replay of the metadata log, so that a flood of calls does not repeat it. The reference is soft,
-     * because no memory budget covers the cached bytes.
+     * Caches the image from the latest replay of the metadata log, so that a flood of calls does not repeat the replay.
+     * The reference is soft, because no memory budget covers the cached bytes.
      */
     private volatile SoftReference<@Nullable Replayed> latestReplay = new SoftReference<>(null);
 
@@ -213,8 +213,8 @@ public final class Survivor implements AutoCloseable {
     }
 
     /**
-     * Describes a replica that is not open. Quarantining a replica moves its Raft log away, so a replica that still has
-     * its log is reported as merely closed.
+     * Describes a replica that is not open: as closed if it still has its Raft log, and otherwise as quarantined.
+     * Quarantining moves the Raft log away.
      */
     private ReplicaSurvey.Builder describeNotOpen(UUID groupId) {
         boolean mayBeIntact = directory.hasRaftLog(groupId);
@@ -260,8 +260,9 @@ public final class Survivor implements AutoCloseable {
     }
 
     /**
-     * Returns the recovery order if its coordinator confirms having sent it. The check is needed because any caller can
-     * claim a node's id, and one forged order would fence the other nodes of a healthy cluster.
+     * Returns the recovery order if the node that it names as coordinator confirms having sent it, and throws
+     * otherwise. The check is needed because any caller can claim a node's id, and one forged order would fence the
+     * other nodes of a healthy cluster.
      */
     private RecoveryOrder confirmed(RecoveryOrder order) throws IOException {
         MetadataImage replayed = MetadataReplay.imageOf(survey(SurveyRequest.getDefaultInstance()));

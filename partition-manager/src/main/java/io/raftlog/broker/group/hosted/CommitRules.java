@@ -18,7 +18,10 @@ import java.util.function.Supplier;
  */
 record CommitRules(GroupIndex index, Supplier<MetadataImage> image) {
 
-    /** @param before the committed offset of this partition; empty if there is none, or if the commit may rewind */
+    /**
+     * @param before the partition's committed offset, below which the commit must not go; empty if there is none, or if
+     *     the commit is allowed to rewind
+     */
     Optional<Refusal> refusal(Commit commit, Offset offset, Optional<Offset> before) {
         return deleted(offset)
                 .or(() -> notOwned(commit, offset))

@@ -134,7 +134,7 @@ final class CoordinatorEpoch implements AutoCloseable {
 
     /**
      * Commits or aborts the pending offsets of a producer's transaction. Fails if the transaction has already been
-     * reported as ended.
+     * reported to the metadata group as ended.
      */
     CompletableFuture<Void> endTransaction(long producerId, short producerEpoch, boolean committed) {
         return runtime.scheduleTransactionCompletion(

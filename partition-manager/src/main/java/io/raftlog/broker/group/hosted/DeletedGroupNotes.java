@@ -23,7 +23,7 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 record DeletedGroupNotes(GroupIndex index) {
     private record OffsetKey(String topic, int partition) {}
 
-    /** If the result deletes groups, adds tombstones for the notes of those groups to the result. */
+    /** Returns the result, extended by a tombstone for each {@link GroupNote} of the groups that the result deletes. */
     <T> CoordinatorResult<T, CoordinatorRecord> clear(CoordinatorResult<T, CoordinatorRecord> result) {
         Set<String> deleted = deletedBy(result.records());
         if (deleted.isEmpty()) {
@@ -57,8 +57,8 @@ record DeletedGroupNotes(GroupIndex index) {
                 hasMetadata.put(group.groupId(), exists);
                 deleted.add(group.groupId());
             } else if (record.key() instanceof GroupMetadataKey group) {
-                // The group may still exist, so it is checked below: this key is also written when a group that only
-                // had offsets gets its first member.
+                // This key does not prove a deletion: it is also written when a group that only had offsets gets its
+                // first member. The removeIf below drops the groups that still exist.
                 deleted.add(group.group());
             } else if (record.key() instanceof OffsetCommitKey offset) {
                 offsets.computeIfAbsent(offset.group(), group -> new HashMap<>())

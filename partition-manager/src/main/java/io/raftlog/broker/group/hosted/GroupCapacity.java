@@ -52,8 +52,8 @@ final class GroupCapacity {
     private static final long RECOUNT_INTERVAL_MS = 1_000;
 
     /**
-     * A classic member's JoinGroup (to rejoin) or SyncGroup request up to this size is always admitted. Such a request
-     * at most doubles the member's heap usage.
+     * Up to this size, a JoinGroup or SyncGroup request of an existing classic member is always admitted, because it at
+     * most doubles the member's heap usage.
      */
     private static final long SMALL_REQUEST_BYTES = 2L * LibraryGroups.MEMBER_BYTES;
 
@@ -67,14 +67,15 @@ final class GroupCapacity {
     static final int MAX_WRITE_BYTES = RaftGroupHandle.MAX_COMMAND_BYTES;
 
     /**
-     * The maximum number of (task, source topic) pairs in a streams group; see {@link LibraryGroups#taskInputs}. This
-     * also limits the number of tasks. An assignment with more tasks would be too large to store.
+     * The maximum number of (task, source topic) pairs in a streams group; see {@link LibraryGroups#taskInputs}. Each
+     * task has a source topic, so this also limits the number of tasks, and keeps the group's assignment small enough
+     * to store.
      */
     private static final int MAX_TASK_INPUTS = 100_000;
 
     /**
-     * Sets the backoff after a search that finds no evictable group. The backoff in milliseconds is the number of
-     * groups divided by this value.
+     * After a search that finds no evictable group, the next search is delayed by one millisecond for every this many
+     * groups.
      */
     private static final int GROUPS_PER_BACKOFF_MS = 50;
 
@@ -140,7 +141,10 @@ final class GroupCapacity {
         uncountedBytes += LibraryGroups.bytesOfGroup(groupId);
     }
 
-    /** Searches for evictable groups. A search visits every group, so it backs off after finding none. */
+    /**
+     * Searches for evictable groups. A search visits every group, so after a search that found none, this method
+     * returns an empty list for a while without searching.
+     */
     private List<String> evictableForRequest() {
         if (time.hiResClockMs() < nextSearchMs) {
             return List.of();
@@ -178,7 +182,10 @@ final class GroupCapacity {
         uncountedBytes += bytes;
     }
 
-    /** Throws {@link RequestException} unless existing groups may grow by this much. Small requests always pass. */
+    /**
+     * Throws {@link RequestException} unless the groups' hard heap limit leaves room for existing groups to grow by
+     * {@code bytes}. Small requests always pass.
+     */
     void requireRoomToGrow(long bytes) {
         if (bytes > SMALL_REQUEST_BYTES) {
             requireBytes(bytes, limits.hardLimitBytes());
@@ -192,8 +199,8 @@ final class GroupCapacity {
 
     /**
      * Throws {@link RequestException} unless there is room for the records of an operation. A result that the Kafka
-     * library has already applied in memory always passes, because it is too late to refuse it. Such operations are
-     * checked before they run.
+     * library has already applied in memory always passes, because it is too late to refuse it. The operations that
+     * return such results are checked before they run instead.
      */
     void requireRoomFor(CoordinatorResult<?, CoordinatorRecord> result) {
         if (!result.replayRecords() || result.records().isEmpty()) {
@@ -224,7 +231,10 @@ final class GroupCapacity {
         }
     }
 
-    /** Throws {@link RequestException} if a streams group would have too many tasks. A member may always leave. */
+    /**
+     * Throws {@link RequestException} if a streams group would have too many tasks. A heartbeat that leaves the group
+     * is never refused.
+     */
     void requireRoomForTasks(StreamsGroupHeartbeatRequestData request, MetadataImage image) {
         long inputs = request.memberEpoch() < 0 ? 0 : libraryGroups.taskInputs(request, image);
         if (inputs > MAX_TASK_INPUTS) {
@@ -305,8 +315,8 @@ final class GroupCapacity {
     }
 
     /**
-     * Schedules an eviction if necessary. Transactional offsets are counted only when their transaction commits, so the
-     * commit may exceed the limit.
+     * Schedules an eviction if the number of committed offsets exceeds its limit. The end of a transaction can cause
+     * this, because its offsets are counted only when it commits.
      */
     void onTransactionEnded() {
         if (index.offsetCount() > limits.offsets()) {

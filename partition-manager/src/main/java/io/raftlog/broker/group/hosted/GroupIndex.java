@@ -43,8 +43,8 @@ import org.apache.kafka.timeline.TimelineInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A per-group index of the coordinator's records: members, their partitions, offsets, and raftlog's notes. If a write
- * fails, the index is rolled back together with the Kafka library's state.
+ * A per-group index of the coordinator's records: members, their partitions, offsets, and raftlog's own records
+ * ({@link GroupNote}). If a write fails, the index is rolled back together with the Kafka library's state.
  *
  * <p>Confined to the coordinator's thread.
  */

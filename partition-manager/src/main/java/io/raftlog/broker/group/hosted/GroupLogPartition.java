@@ -61,7 +61,7 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
 
     /**
      * @param image the group log at the start of the epoch
-     * @param loading loads the image
+     * @param loading the executor on which the image is replayed into the coordinator
      * @param onFailure called when an append failed, or its outcome is unknown
      */
     GroupLogPartition(
@@ -115,7 +115,8 @@ final class GroupLogPartition implements PartitionWriter, CoordinatorLoader<Coor
             size += one.record().key().remaining() + value.remaining();
         }
         if (snapshot.endOffset() > 0) {
-            // An empty log needs no update, because the runtime's written and committed offsets already start at 0.
+            // Tell Kafka's runtime where the log ends. For an empty log this is not needed, because the runtime's
+            // written and committed offsets start at 0.
             playback.updateLastWrittenOffset(snapshot.endOffset());
             playback.updateLastCommittedOffset(snapshot.endOffset());
         }

@@ -6,8 +6,8 @@ import org.apache.kafka.timeline.SnapshotRegistry;
 import org.apache.kafka.timeline.TimelineHashMap;
 
 /**
- * A map of maps. The outer key {@code G} is a group, a producer or a record key. The contents are rolled back together
- * with the Kafka library's state if a write fails.
+ * A map of maps. The outer key {@code G} identifies a group, a producer or a record. The contents are rolled back
+ * together with the Kafka library's state if a write fails.
  *
  * <p>Confined to the coordinator's thread.
  */

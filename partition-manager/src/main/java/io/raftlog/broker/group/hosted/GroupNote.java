@@ -65,7 +65,7 @@ final class GroupNote implements ApiMessage {
                 ByteStrings.uuid(noteKey.getTopicId());
                 parse(TopicNote.parser(), value);
             }
-            // A later version of raftlog wrote this note, so it is kept unchanged.
+            // The kind is unknown, so a later version of raftlog wrote this note. Keep it unchanged.
             case KIND_NOT_SET -> {}
         }
         return record;

@@ -53,8 +53,8 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 
 /**
- * The operations on groups, applied to the Kafka library's shard. {@link CommitRules} are checked atomically with the
- * commit.
+ * The operations on groups. They run on the shard, the Kafka library's in-memory state of all groups.
+ * {@link CommitRules} are checked atomically with the commit.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -119,7 +119,8 @@ final class GroupOperations {
     }
 
     /**
-     * Applies a request from a Kafka client, enforces the group and offset limits, and adds raftlog's notes.
+     * Applies a request from a Kafka client, and enforces the group and offset limits. Adds raftlog's own records
+     * (notes) to the result: the rebalance history and the partition counts of topics.
      *
      * @param createsGroup whether the request creates the group if it does not exist
      */
@@ -220,8 +221,9 @@ final class GroupOperations {
     }
 
     /**
-     * Returns the member's assignment until the member reports it as owned. The Kafka library sends an assignment only
-     * once, so a member that missed that response would otherwise never read its partitions.
+     * Returns the member's assignment, to be sent again, if the heartbeat reports different partitions as owned. The
+     * Kafka library sends an assignment only once, so a member that missed that response would otherwise never read its
+     * partitions.
      */
     private Optional<Set<PartitionId>> unacknowledgedAssignment(GroupHeartbeatRequest request, MemberKey member) {
         return Optional.of(index.assigned(member))
@@ -275,8 +277,8 @@ final class GroupOperations {
     }
 
     /**
-     * Commits offsets in a transaction, either all or none. No {@link GroupNote} is written, because it would become
-     * part of the transaction.
+     * Commits offsets in a transaction, either all or none. None of raftlog's own records ({@link GroupNote}) is
+     * written with the offsets, because it would become part of the transaction.
      */
     CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> commitInTransaction(
             Commit commit, TransactionalProducer producer) {

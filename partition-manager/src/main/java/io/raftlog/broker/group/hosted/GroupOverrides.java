@@ -56,7 +56,10 @@ final class GroupOverrides {
         configs = next;
     }
 
-    /** Ignores invalid configs, because the configs of one group must not stop the coordinator of all groups. */
+    /**
+     * Applies a group's configs. Ignores them if they are invalid, because the configs of one group must not stop the
+     * coordinator of all groups.
+     */
     private void update(String groupId, Map<String, String> groupConfigs) {
         try {
             library.updateGroupConfig(groupId, properties(groupConfigs));
@@ -70,8 +73,8 @@ final class GroupOverrides {
 
     private static Properties properties(Map<String, String> configs) {
         var properties = new Properties();
-        // The Kafka library accepts spaces around a number when it validates a change, but not when it applies the
-        // value.
+        // Trim the values: the Kafka library accepts spaces around a number when it validates a change, but not when it
+        // applies the value.
         configs.forEach((key, value) -> properties.put(key, value.trim()));
         return properties;
     }

@@ -34,8 +34,8 @@ import org.apache.kafka.timeline.SnapshotRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the Kafka library's coordinator shard and adds raftlog's notes. Every change to a group passes through this
- * class, including changes made by timers, so the rebalance history is complete.
+ * Wraps the Kafka library's coordinator shard and adds raftlog's own records (notes) to the group log. Every change to
+ * a group passes through this class, including changes made by timers, so the rebalance history is complete.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -100,9 +100,9 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
 
     /**
      * Frees the group that a refused join has left in memory. The Kafka library creates the group before the join can
-     * be refused. Its latest in-memory snapshot then retains the group until another write commits, so this method
-     * schedules a no-op write. Reverting to the snapshot instead would also undo other operations whose records are not
-     * yet appended.
+     * be refused. The library's latest in-memory snapshot then retains the group until another write commits, so this
+     * method schedules a no-op write. Reverting to the snapshot instead would also undo other operations whose records
+     * are not yet appended.
      */
     private void releaseSnapshot() {
         timer.scheduleIfAbsent(

@@ -30,14 +30,14 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
     private static final String SESSION_TIMEOUT = "session-timeout-";
 
     /**
-     * A timeout with a key up to this length is not counted separately, because the heap estimate of its member
-     * includes it.
+     * A timeout whose key has at most this many characters adds nothing to the heap estimate of the groups, because the
+     * estimate for each member already allows for such a timeout.
      */
     private static final int ORDINARY_KEY_CHARS = 256;
 
     /**
-     * Three copies of a timeout's key, at up to two bytes per character. The copies are the key in the timer, the ids
-     * that the key was built from, and the key in this class.
+     * The heap bytes per character of a timeout's key: three copies, at up to two bytes each. The copies are the key in
+     * the timer, the ids that the key was built from, and the key in this class.
      */
     private static final long BYTES_PER_KEY_CHAR = 6;
 
@@ -48,7 +48,10 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
     private final Set<String> longKeys = new HashSet<>();
     private long bytes;
 
-    /** @param admission returns the result to write, or throws if there is no room for it */
+    /**
+     * @param admission checks the result of a timeout against the groups' capacity limits: returns the result to write,
+     *     or throws if there is no room for its records
+     */
     GroupTimer(
             CoordinatorTimer<CoordinatorRecord> timer,
             RebalanceHistory history,
@@ -60,7 +63,7 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
         this.sessions = sessions;
     }
 
-    /** Estimates the heap of the pending timeouts that have long keys. */
+    /** The estimated heap bytes of the pending timeouts whose keys are longer than {@link #ORDINARY_KEY_CHARS}. */
     long bytes() {
         return bytes;
     }
@@ -118,8 +121,8 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
                 if (retry) {
                     throw refused;
                 }
-                // Do not rethrow: without a retry, Kafka's runtime would only log an error. The client gets the refusal
-                // with its next heartbeat.
+                // Do not rethrow. This timer is not retried, so Kafka's runtime would only log an error. The client
+                // gets the refusal with its next heartbeat.
                 return new CoordinatorResult<>(List.of());
             }
         };

@@ -16,8 +16,8 @@ final class HeartbeatWaiters {
     private final Map<MemberKey, CompletableFuture<Boolean>> waiting = new ConcurrentHashMap<>();
 
     /**
-     * Completes with true when the member's assignment changes, and with false if the member polls again or the
-     * coordinator stops.
+     * Completes with true when the member's assignment changes, and with false if the member starts another long poll
+     * or the coordinator stops.
      */
     CompletableFuture<Boolean> await(MemberKey member) {
         var changed = new CompletableFuture<Boolean>();

@@ -96,7 +96,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
 
     /**
      * @param clock for the expiry of unused groups
-     * @param callbacks completes the futures of {@link GroupCoordinator}
+     * @param callbacks the executor on which the futures of {@link GroupCoordinator} complete
      */
     public static HostedGroups create(
             GroupSettings settings,
@@ -220,7 +220,8 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     @Override
     public CompletableFuture<GroupOffsets> stableOffsets(
             String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions) {
-        // Use a write without records, because a read would miss offsets that are still being replicated.
+        // Run this query as a write operation without records, because a read operation of Kafka's coordinator runtime
+        // would miss offsets that are still being replicated.
         return translate(groupId, () -> false, confirmLeadership())
                 .thenCompose(confirmed -> write(
                         groupId,

@@ -338,8 +338,8 @@ public final class KafkaGroups {
         if (topics.isEmpty()) {
             return CompletableFuture.completedFuture(response.build().data());
         }
-        // Reset the retention time (request versions 2 to 4): if it is set, the Kafka library stores the offset without
-        // its topic id.
+        // Reset the retention time, which request versions 2 to 4 can carry. If it is set, the Kafka library stores the
+        // offset without its topic id.
         OffsetCommitRequestData known =
                 request.duplicate().setTopics(topics).setRetentionTimeMs(OffsetCommitRequest.DEFAULT_RETENTION_TIME);
         return submit(
@@ -430,8 +430,8 @@ public final class KafkaGroups {
             RequestContext context, OffsetFetchRequestGroup request, boolean stable) {
         OffsetFetchRequestGroup known = request.duplicate();
         if (request.memberId() == null && request.memberEpoch() >= 0) {
-            // If the request has a member epoch, the Kafka library looks up the member, and would fail on a null member
-            // id.
+            // Use an empty member id instead of null. If the request has a member epoch, the Kafka library looks up the
+            // member, and a null id would make that lookup throw.
             known.setMemberId("");
         }
         List<OffsetFetchResponseTopics> unknown = new ArrayList<>();
@@ -646,7 +646,8 @@ public final class KafkaGroups {
                     refused.refusal().message() + "; " + refused.refusal().hint());
         }
         if (cause instanceof RejectedExecutionException) {
-            // The coordinator was closed meanwhile. The Kafka library would report a fatal UNKNOWN_SERVER_ERROR.
+            // The coordinator was closed meanwhile. Report NOT_COORDINATOR so that the client retries; the Kafka
+            // library would report a fatal UNKNOWN_SERVER_ERROR.
             return new ApiError(Errors.NOT_COORDINATOR);
         }
         ApiError error = CoordinatorOperationExceptionHelper.handleOperationException(

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the Kafka library's state that cannot be derived from the records: the tasks of streams groups, and the
- * members of classic groups. Classic members are written only when a rebalance completes. The library has no accessor
- * for its groups, so this class reads a private field.
+ * members of classic groups. The records miss some classic members, because these are written only when a rebalance
+ * completes. The library has no accessor for its groups, so this class reads a private field.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -78,8 +78,8 @@ final class LibraryGroups {
     }
 
     /**
-     * Estimates the heap bytes that a join adds. Also updates {@link #pendingMemberBytes}, in case the member stays
-     * pending.
+     * Estimates the heap bytes that a join adds. Also updates {@link #pendingMemberBytes}, in case the client gets a
+     * member id but never completes the join.
      */
     long bytesOfJoin(String clientId, JoinGroupRequestData request) {
         long bytes = bytesOfMember(request.groupId(), clientId, Optional.ofNullable(request.groupInstanceId()));
@@ -87,7 +87,7 @@ final class LibraryGroups {
         return bytes + request.protocolType().length() + bytesOf(request.protocols());
     }
 
-    /** Estimates the heap of a group that has no records. A character takes up to two bytes. */
+    /** Estimates the heap bytes of a group that has no records. Only its id is counted, at two bytes per character. */
     static long bytesOfGroup(String groupId) {
         return 2L * groupId.length();
     }
@@ -95,8 +95,9 @@ final class LibraryGroups {
     /**
      * Estimates the heap of all classic groups and their members. It visits every group.
      *
-     * @param hasRecords whether a group has records, which are counted elsewhere. A refused commit can leave a group in
-     *     memory that has no records
+     * @param hasRecords whether a group has records in the coordinator's log. If so, the group itself is already
+     *     counted with those records, and only its members are counted here. A group without records can be left in
+     *     memory by a refused commit
      */
     long bytesOfClassicGroups(Predicate<String> hasRecords) {
         long bytes = 0;
@@ -133,8 +134,8 @@ final class LibraryGroups {
         for (JoinGroupRequestProtocol protocol : protocols) {
             byte[] metadata = protocol.metadata();
             bytes += RecordCosts.TOPIC_BYTES + protocol.name().length() + metadata.length;
-            // A consumer's metadata begins with its version and its number of topics. Take the largest number, because
-            // the Kafka library parses the topics of only one protocol.
+            // A consumer's metadata begins with its version and its number of topics. Take the maximum over the
+            // protocols, not the sum, because the Kafka library parses the topics of only one protocol.
             if (metadata.length >= Short.BYTES + Integer.BYTES) {
                 int announced = ByteBuffer.wrap(metadata).getInt(Short.BYTES);
                 topics = Math.max(topics, announced <= metadata.length / Short.BYTES ? announced : 0);

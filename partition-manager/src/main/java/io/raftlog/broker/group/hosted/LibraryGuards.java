@@ -53,20 +53,24 @@ final class LibraryGuards {
         this.groups = new LibraryGroups(library);
     }
 
-    /** The number of joins to consumer groups and streams groups that have reached the library. */
+    /**
+     * The number of join requests for consumer groups and streams groups that this class has passed on to the Kafka
+     * library.
+     */
     long joins() {
         return joins;
     }
 
     void validateJoin(JoinGroupRequestData request) {
         Group group = groups.find(request.groupId());
-        // If a member rejoined an empty consumer or streams group, the library would remove the group from memory,
-        // refuse the member, and never write the group's tombstones. A group of another type could then be written with
-        // the same id, and no coordinator could load the log.
+        // Refuse a member that rejoins an empty consumer or streams group. Otherwise the library would remove the group
+        // from memory, reject the member, and never write the group's tombstones. A group of another type could then be
+        // written with the same id, and no coordinator could load the log.
         boolean rejoinsEmptyGroup = !request.memberId().isEmpty()
                 && (group instanceof ConsumerGroup || group instanceof StreamsGroup)
                 && group.isEmpty();
-        // Only a dynamic member can be pending (KIP-394).
+        // Also refuse a static join with the id of a pending member, because only a dynamic member can be pending
+        // (KIP-394).
         boolean isStaticAndPending = request.groupInstanceId() != null
                 && group instanceof ClassicGroup classic
                 && classic.isPendingMember(request.memberId());
@@ -75,7 +79,10 @@ final class LibraryGuards {
         }
     }
 
-    /** Whether a join is that of a static member. Such a member stays static if it rejoins without its instance id. */
+    /**
+     * Whether a JoinGroup request comes from a static member. A member stays static even if it rejoins without its
+     * instance id.
+     */
     boolean isStatic(JoinGroupRequestData request) {
         Group group = groups.find(request.groupId());
         String id = request.memberId();
@@ -129,12 +136,12 @@ final class LibraryGuards {
      */
     private static void requireUpgradable(ClassicGroup group, ClassicGroupMember member) {
         if (group.protocolName().map(member.supportedProtocols()::find).isEmpty()) {
-            // Clients retry after this error.
+            // The coordinator is not loading. This error is used because clients retry after it.
             throw new CoordinatorLoadInProgressException(
                     "the classic group is selecting its protocol; try again shortly");
         }
-        // The metadata must begin with a valid version, because the Kafka library encodes the member's assignments in
-        // that version after the upgrade.
+        // The member's protocol metadata (its subscription) must begin with a valid version number, because the Kafka
+        // library encodes the member's assignments in that version after the upgrade.
         byte[] metadata = member.supportedProtocols().iterator().next().metadata();
         if (metadata.length < Short.BYTES || metadata[0] < 0) {
             throw new GroupIdNotFoundException("the classic group cannot be upgraded: a subscription is malformed");
@@ -149,7 +156,7 @@ final class LibraryGuards {
         Set<PartitionId> assigned = new HashSet<>();
         for (ClassicGroupMember member : group.allMembers()) {
             for (TopicPartition partition : assignmentOf(member)) {
-                // The library ignores unknown topics.
+                // An unknown topic needs no check, because the Kafka library ignores it.
                 RegisteredTopic topic = image.get().topic(partition.topic()).orElse(null);
                 if (topic != null
                         && !(topic.hasPartition(partition.partition())
@@ -162,8 +169,8 @@ final class LibraryGuards {
     }
 
     /**
-     * Returns an empty list if the assignment is absent or malformed. Kafka's coordinator refuses a malformed one
-     * itself.
+     * Returns the member's assigned partitions, or an empty list if the assignment is absent or malformed. Kafka's
+     * coordinator refuses a malformed one itself.
      */
     private static List<TopicPartition> assignmentOf(ClassicGroupMember member) {
         try {
@@ -189,14 +196,14 @@ final class LibraryGuards {
             requireEndpointFailure(first);
             int epoch =
                     groups.find(request.groupId()) instanceof StreamsGroup group ? group.endpointInformationEpoch() : 0;
-            // Try both values, because the heartbeat itself increments the endpoint epoch if it changes the tasks of a
-            // member with an endpoint.
+            // Try the group's next endpoint epoch as well as its current one, because the heartbeat itself increments
+            // the endpoint epoch if it changes the tasks of a member with an endpoint.
             for (int expected : List.of(epoch + 1, epoch)) {
                 try {
                     var result = library.streamsGroupHeartbeat(
                             context, request.duplicate().setEndpointInformationEpoch(expected));
-                    // Return the member's old endpoint epoch, so that the member gets the endpoints' partitions once
-                    // the missing topics exist.
+                    // Return the member's old endpoint epoch, so that the member still counts as out of date. The
+                    // library then sends it the endpoints' partitions once the missing topics exist.
                     result.response().data().setEndpointInformationEpoch(request.endpointInformationEpoch());
                     return result;
                 } catch (RuntimeException again) {

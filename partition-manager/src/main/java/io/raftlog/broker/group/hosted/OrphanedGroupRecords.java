@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * because a topic may be deleted while there is no coordinator, and a coordinator may fail before it has cleaned up.
  *
  * <p>An offset is deleted only if the metadata image lists its topic as deleted. An unknown topic is not enough,
- * because the image may be older than the commit. A deleted topic is not missed: it stays listed for thousands of
- * further deletions, and each deletion starts a scan.
+ * because the image may be older than the commit. The list is bounded, but no deleted topic is missed: it stays listed
+ * until thousands of other topics have been deleted, and each deletion starts a scan.
  *
  * <p>Confined to the coordinator's thread.
  */

@@ -35,7 +35,7 @@ final class PendingRecords {
     /**
      * A pending record, with its wrapped key.
      *
-     * @param value null once a later record outside of its transaction has replaced it
+     * @param value the record's value; null once a later record from outside the transaction has superseded this record
      * @param order higher for records that were written later
      */
     private record Pending(ByteBuffer wrapped, @Nullable ByteBuffer value, long order) {}
@@ -118,8 +118,8 @@ final class PendingRecords {
     }
 
     /**
-     * Returns the records that end a producer's transaction. The list is never empty, because the coordinator runtime
-     * waits for an append to be committed.
+     * Returns the records that end a producer's transaction. If it has no pending records, the list holds a placeholder
+     * tombstone, because the coordinator runtime waits for an append to be committed and so needs something to append.
      */
     List<GroupRecord> end(long producerId, short producerEpoch, boolean committed) {
         List<GroupRecord> ended = new ArrayList<>();
@@ -140,9 +140,10 @@ final class PendingRecords {
     }
 
     /**
-     * Moves a committed record from its wrapped key to its real key. As in Kafka, the last write wins, regardless of
-     * the order in which transactions end. The next coordinator sees only the log order, so newer pending records for
-     * the same key are appended again after the moved record.
+     * Moves a record of a committed transaction from the wrapped key, under which it was pending, to its real key. As
+     * in Kafka, the last write wins, regardless of the order in which transactions end. The next coordinator derives
+     * the order of writes from the order in the log, so newer pending records for the same key are appended again after
+     * the moved record.
      */
     private List<GroupRecord> commit(ByteBuffer key, Pending pending) {
         List<GroupRecord> later = transactionsWith(key).stream()

@@ -39,7 +39,7 @@ final class RebalanceHistory {
     /** How many rebalances of a group are kept. */
     static final int MAX_ENTRIES = 64;
 
-    /** A note stores the name of its cause without this prefix. */
+    /** The prefix of the {@link RebalanceCause} names. It is left out when a cause is stored in a {@link GroupNote}. */
     private static final String CAUSE_PREFIX = "REBALANCE_CAUSE_";
 
     /** The causes by their stored names. */
@@ -132,7 +132,7 @@ final class RebalanceHistory {
                 .build();
     }
 
-    /** Whether the last rebalance of a group has not been recorded as settled. */
+    /** Whether the history shows the group's latest rebalance as still in progress. */
     boolean unsettled(String groupId) {
         return find(groupId, index.epoch(groupId))
                 .filter(note -> note.getSettledAfterMs() < 0)

@@ -33,7 +33,8 @@ final class RecordCosts {
     private static final int RECORD_BYTES = 200;
 
     /**
-     * How often a record's bytes are in memory: in the group log, in the Kafka library's state, and in raftlog's index.
+     * The number of copies of a record's bytes in memory: in the group log, in the Kafka library's state, and in
+     * raftlog's index.
      */
     private static final int COPIES = 3;
 
@@ -61,7 +62,10 @@ final class RecordCosts {
         set(keyOf(record), storedCost(record));
     }
 
-    /** Counts an offset of an open transaction in full, because no other limit applies to pending offsets. */
+    /**
+     * Adds the whole cost of an open transaction's offset to {@link #bytes}. Committed offsets are mostly exempt
+     * because {@code group.max.offsets} limits them, but that limit does not cover pending offsets.
+     */
     void addPending(long producerId, CoordinatorRecord offset) {
         set(new Pending(producerId, offset.key()), MEMBER_BYTES + cost(offset));
     }
@@ -127,7 +131,7 @@ final class RecordCosts {
         } else if (value instanceof ConsumerGroupRegularExpressionValue pattern) {
             return bytes + (long) TOPIC_BYTES * pattern.topics().size();
         }
-        // The members of classic groups are counted by LibraryGroups.
+        // A classic group's record gets no surcharge here, because LibraryGroups counts the memory of its members.
         return value instanceof GroupMetadataValue ? bytes : bytes + NUMBER_EXPANSION * valueBytes;
     }
 

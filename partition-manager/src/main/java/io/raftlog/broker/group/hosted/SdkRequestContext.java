@@ -14,8 +14,8 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 record SdkRequestContext(ApiKeys request, String clientId, InetAddress clientAddress)
         implements AuthorizableRequestContext {
     /**
-     * Returns a context with a placeholder client. It must not be used for heartbeats, the only requests whose client
-     * id and address are stored.
+     * Returns a context with a placeholder client id and address. Heartbeats must not use this context, because they
+     * are the only requests whose client id and address are stored.
      */
     static SdkRequestContext of(ApiKeys request) {
         return new SdkRequestContext(request, "raftlog", InetAddress.getLoopbackAddress());

@@ -37,7 +37,10 @@ final class SdkSessions {
         this.overrides = overrides;
     }
 
-    /** Runs an SDK member's heartbeat, and tags the member's metadata record if the heartbeat writes one. */
+    /**
+     * Runs an SDK member's heartbeat, and adds the {@link #SDK_MEMBER} tag to any record that the heartbeat writes for
+     * this member.
+     */
     <T> CoordinatorResult<T, CoordinatorRecord> heartbeat(
             MemberKey member, Supplier<CoordinatorResult<T, CoordinatorRecord>> library) {
         current = member;

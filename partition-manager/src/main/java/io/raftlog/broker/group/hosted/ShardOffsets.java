@@ -37,7 +37,7 @@ record ShardOffsets(GroupCoordinatorShard library, Supplier<MetadataImage> image
         return fetch(groupId, Optional.empty(), topicNames, Long.MAX_VALUE);
     }
 
-    /** The offsets of all existing topics. */
+    /** Returns all of the group's committed offsets, except those of deleted topics. */
     Map<PartitionId, Offset> all(String groupId, Optional<MemberEpoch> member, long committed) {
         OffsetFetchResponseGroup named =
                 library.fetchOffsets(request(groupId, member).setTopics(null), committed);

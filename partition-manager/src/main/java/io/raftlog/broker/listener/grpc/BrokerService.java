@@ -55,8 +55,8 @@ import java.util.stream.Stream;
  */
 final class BrokerService {
     /**
-     * How often a request may name the same partition. Repetitions are limited because each one reads the log, and in a
-     * query also waits for a quorum.
+     * How many times a request may name the same partition. Each repetition costs a read of the log, and in an offset
+     * query also a wait for a quorum.
      */
     private static final int MAX_REPETITIONS = 8;
 

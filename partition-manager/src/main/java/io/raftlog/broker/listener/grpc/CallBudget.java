@@ -32,7 +32,10 @@ final class CallBudget extends ServerStreamTracer {
         /** @param paused whether the call's handler applies back-pressure, so that the caller cannot make progress */
         Lease newRequest(BooleanSupplier paused);
 
-        /** Counts the received bytes of a message, and pauses the connection if they do not fit. */
+        /**
+         * Charges the received bytes of a message to its lease. Stops reading from the connection until the memory pool
+         * has room for them.
+         */
         void reserve(Lease lease, long received, long total);
 
         void markActive();
@@ -51,7 +54,10 @@ final class CallBudget extends ServerStreamTracer {
 
     private static final int SMALL_FRAME_BYTES = 1 << 10;
 
-    /** No more small frames than this are charged, because gRPC merges them once it has buffered this many. */
+    /**
+     * {@link #FRAME_OVERHEAD_BYTES} is charged for at most this many small frames, because gRPC merges them once it has
+     * buffered this many.
+     */
     private static final int MAX_SMALL_FRAMES = 1_000;
 
     /** A lease grows in steps of this size, so that most frames need no lock. */
@@ -62,7 +68,10 @@ final class CallBudget extends ServerStreamTracer {
     private final Lease response;
     private final boolean streaming;
 
-    /** The leases of the messages that no handler has taken over, oldest first. */
+    /**
+     * The memory leases of received messages, oldest first. A lease leaves the queue when the handler takes ownership
+     * of it.
+     */
     private final Queue<Lease> requests = new ConcurrentLinkedQueue<>();
 
     /**
@@ -153,7 +162,10 @@ final class CallBudget extends ServerStreamTracer {
         return true;
     }
 
-    /** Counts the payload of a DATA frame, which may contain parts of several messages. */
+    /**
+     * Charges the payload of a DATA frame to the memory of the call's requests. A frame may contain parts of several
+     * messages.
+     */
     void received(byte[] frame) {
         smallFrames += frame.length < SMALL_FRAME_BYTES && smallFrames < MAX_SMALL_FRAMES ? 1 : 0;
         int at = 0;
@@ -176,8 +188,8 @@ final class CallBudget extends ServerStreamTracer {
         }
         filled += bytes;
         receiving.progress(bytes);
-        // Charge at most the request size limit. gRPC refuses a longer message once it reads the length prefix, and
-        // until then flow control limits how much of the message arrives.
+        // Reserve no more memory than the request size limit. gRPC refuses a longer message once it reads the length
+        // prefix. Until then, flow control limits how much of the message arrives.
         long body = Math.min(length, GrpcListener.MAX_REQUEST_BYTES);
         long overhead = Math.max(OVERHEAD_BYTES, (long) smallFrames * FRAME_OVERHEAD_BYTES);
         if (!streaming && !hasMessage && body <= NodeBudgets.CONTROL_REQUEST_BYTES && overhead == OVERHEAD_BYTES) {
@@ -213,7 +225,10 @@ final class CallBudget extends ServerStreamTracer {
         return responseBytes.get() > 0;
     }
 
-    /** Charges the responses that flow control holds back. {@code sentBytes} were sent since the last flush. */
+    /**
+     * Charges the responses that HTTP/2 flow control holds back to the memory pool for responses. {@code sentBytes}
+     * were sent since the last flush.
+     */
     void blocked(long sentBytes) {
         response.progress(sentBytes);
         response.resize(Math.max(response.bytes(), responseBytes.get() + FRAME_OVERHEAD_BYTES * responseCount.get()));
@@ -225,9 +240,9 @@ final class CallBudget extends ServerStreamTracer {
     }
 
     /**
-     * Stops charging a streaming call for the responses that were sent. Called after a flush if flow control holds back
-     * none of the call's data. Only bytes that have consumed the flow-control window count as sent, because another
-     * response may still be queued for the event loop.
+     * Releases the memory that was reserved for the responses that a streaming call has sent. Called after a flush, but
+     * only if none of the call's data is waiting for flow control. Only bytes that have consumed the flow-control
+     * window count as sent, because another response may still be queued for the event loop.
      *
      * @param growth the stream's flow-control window minus its initial size
      */

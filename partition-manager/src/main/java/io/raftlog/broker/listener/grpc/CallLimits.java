@@ -67,8 +67,8 @@ final class CallLimits {
     private static final int FLOOD_READ_BYTES = 2 << 10;
 
     /**
-     * The budget of the call whose headers gRPC is handling on this thread. gRPC asks for the call's tracer at that
-     * point, and gets this budget.
+     * The budget of the call whose headers gRPC is handling on this thread. The budget is also the call's stream
+     * tracer. This field passes it to the tracer factory, which gRPC calls while it handles the headers.
      */
     private static final ThreadLocal<@Nullable CallBudget> STARTING = new ThreadLocal<>();
 
@@ -284,7 +284,7 @@ final class CallLimits {
             backlog.release();
         }
 
-        /** Sees the frames before gRPC does. */
+        /** Intercepts inbound HTTP/2 frames before gRPC's own listener gets them. */
         private final class Frames extends Http2FrameListenerDecorator {
             Frames(Http2FrameListener grpc) {
                 super(grpc);

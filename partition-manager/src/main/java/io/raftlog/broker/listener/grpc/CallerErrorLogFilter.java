@@ -22,7 +22,7 @@ final class CallerErrorLogFilter {
 
     private CallerErrorLogFilter() {}
 
-    /** Raises the log levels for the whole process. */
+    /** Sets gRPC's loggers for connections and streams to {@code SEVERE}. This affects the whole process. */
     static void install() {
         LOGGERS.forEach(logger -> logger.setLevel(Level.SEVERE));
     }

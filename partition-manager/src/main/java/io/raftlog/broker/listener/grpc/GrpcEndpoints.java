@@ -119,7 +119,10 @@ final class GrpcEndpoints {
                 : executorOf(caller(call));
     }
 
-    /** Returns the executor of a caller's address. Addresses are served round-robin. */
+    /**
+     * Returns an executor that queues tasks under the caller's IP address. The queues of all addresses are served
+     * round-robin.
+     */
     Executor executorOf(Caller caller) {
         return task -> turns.supply(caller.address(), () -> {
             task.run();
@@ -181,8 +184,8 @@ final class GrpcEndpoints {
     }
 
     /**
-     * Binds a long poll. The handler must keep little in memory: a waiting call may be evicted, and its request then no
-     * longer counts against the memory budget.
+     * Binds a long poll. The handler must keep little in memory while it waits. If the call is evicted, whatever the
+     * handler still holds is outside the memory budget.
      */
     <Q, R extends Message> void longPoll(
             MethodDescriptor<Q, R> method,
@@ -206,8 +209,8 @@ final class GrpcEndpoints {
 
     private <R> CompletableFuture<R> inTurn(Object key, Supplier<CompletableFuture<R>> handler) {
         Context call = Context.current();
-        // The queue holds the request only through this reference. It is cleared when the call ends, so that the
-        // request can be garbage-collected.
+        // The queue holds the request only through this reference. The reference is cleared when the call ends, so that
+        // the request can be garbage-collected.
         var waiting = new AtomicReference<@Nullable Supplier<CompletableFuture<R>>>(handler);
         CompletableFuture<R> response = turns.submit(key, () -> {
             Context previous = call.attach();

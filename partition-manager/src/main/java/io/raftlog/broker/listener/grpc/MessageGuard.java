@@ -103,7 +103,8 @@ final class MessageGuard {
             // Requests with record batches are parsed without copying. The fields of other requests are copied, because
             // a field kept in long-lived state would otherwise retain the request's whole array.
             in.enableAliasing(WITH_RECORDS.contains(method.getFullMethodName()));
-            // Unknown fields are dropped, because a long poll holds its request even after its call has ended.
+            // Unknown fields are dropped to save memory: a long poll keeps its request on the heap even after its call
+            // has ended.
             return DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(in);
         }
 

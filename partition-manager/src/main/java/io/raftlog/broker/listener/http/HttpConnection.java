@@ -65,15 +65,16 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** @param pages renders the page of a path; its future completes on the event loop, and never fails */
     static void addTo(
             Channel channel, Slot slot, MemoryPool responses, Function<String, CompletableFuture<HttpPage>> pages) {
-        // Tools such as netcat close their side of the connection before they read the response.
+        // Allow half-closure, because tools such as netcat close their side of the connection before they read the
+        // response.
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.pipeline()
                 .addLast(new Decoder(), new HttpResponseEncoder(), new HttpConnection(slot, responses, pages));
     }
 
     /**
-     * Limits the number of headers, because each takes a hundred bytes of heap. Netty limits only their total size, to
-     * 8 KiB.
+     * Limits the number of headers, because each takes a hundred bytes of heap. Netty itself limits only the total size
+     * of the headers, and thousands of them fit into its 8 KiB.
      */
     private static final class Decoder extends HttpRequestDecoder {
         Decoder() {
@@ -155,8 +156,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
         var written = context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
         if (!written.isDone()) {
-            // An eviction must close the connection synchronously. One event loop task creates the responses for all
-            // callers of a page, so a deferred close would free no memory until all those responses exist.
+            // If the memory pool evicts this lease, the connection must close synchronously. One event loop task
+            // creates the responses for all clients that wait for the same HTTP page, so a deferred close would free no
+            // memory until all those responses exist.
             Lease unread = responses.lease(slot.address(), context::close);
             unread.resize(body.length);
             written.addListener(done -> unread.release());

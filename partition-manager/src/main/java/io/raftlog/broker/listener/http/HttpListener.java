@@ -44,7 +44,7 @@ public final class HttpListener implements AutoCloseable {
     private final NodeAddress listen;
     private final Channel server;
 
-    /** Confined to the event loop. */
+    /** The page at one path. Concurrent requests for it share one rendering. Confined to the event loop. */
     private final class Page {
         private final String path;
         private final Supplier<CompletableFuture<HttpPage>> source;

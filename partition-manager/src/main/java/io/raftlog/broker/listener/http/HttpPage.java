@@ -11,7 +11,7 @@ public record HttpPage(int status, String contentType, String body) {
         return new HttpPage(status, "text/plain; charset=utf-8", line + "\n");
     }
 
-    /** The response to a health check. Probes read only the status. */
+    /** The response to a health check. Probes read only the HTTP status code; {@code line} is for humans. */
     public static HttpPage health(boolean healthy, String line) {
         return text(healthy ? 200 : 503, line);
     }

@@ -36,7 +36,8 @@ final class AbsentFeatures {
     private AbsentFeatures() {}
 
     static void serveIn(KafkaApis apis) {
-        // MirrorMaker copies the ACLs of topics by default, and treats this error as an empty list of ACLs.
+        // Respond with SECURITY_DISABLED, because MirrorMaker treats that error as an empty list of ACLs. It copies the
+        // ACLs of topics by default.
         apis.refuse(
                 Errors.SECURITY_DISABLED,
                 "this version of raftlog has no access rules",

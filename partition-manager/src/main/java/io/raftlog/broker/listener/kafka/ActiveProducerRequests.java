@@ -77,7 +77,8 @@ final class ActiveProducerRequests {
         if (transaction != null && transaction.open()) {
             state.setCurrentTxnStartOffset(transaction.firstOffset());
         }
-        // raftlog writes all markers with coordinator epoch 0.
+        // Report 0 if the producer's latest transaction has a marker, because raftlog writes all markers with
+        // coordinator epoch 0. Otherwise report -1, for none.
         state.setCoordinatorEpoch(transaction == null || transaction.open() ? -1 : 0);
         List<RecentBatch> newest = producer.newest();
         if (!newest.isEmpty()) {

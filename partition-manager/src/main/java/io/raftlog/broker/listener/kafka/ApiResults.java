@@ -19,7 +19,7 @@ final class ApiResults {
     private ApiResults() {}
 
     /**
-     * Runs the action for one entry.
+     * Runs the action for one entry of a request, such as a topic.
      *
      * @param failed creates the result if the action throws, or fails with, a {@link RequestException} or Kafka's
      *     {@link ApiException}

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class BrokerSettings implements ConfigResources {
-    /** The settings of a node that have another name in Kafka. */
+    /** Maps the name of a node setting to its name in Kafka, where the two differ. */
     private static final Map<String, String> KAFKA_NAMES = Map.of(
             "node.id", "broker.id",
             "data.dir", "log.dirs",

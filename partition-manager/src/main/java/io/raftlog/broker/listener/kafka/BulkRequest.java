@@ -19,7 +19,10 @@ import org.apache.kafka.common.requests.RequestContext;
 final class BulkRequest {
     private static final int INLINE_ENTRIES = 8_192;
 
-    /** Administrative requests have a lower limit, because each entry needs a Raft proposal or a description. */
+    /**
+     * The maximum number of list entries in an administrative request that starts on a network thread. It is lower than
+     * for other requests, because each entry needs a Raft proposal or a description.
+     */
     private static final int INLINE_ADMIN_ENTRIES = 64;
 
     /**
@@ -28,7 +31,10 @@ final class BulkRequest {
      */
     private static final long MAX_BYTES = 32 << 20;
 
-    /** A request entry is charged as this many entries if its response lists all settings of a topic or group. */
+    /**
+     * When memory is reserved, a list entry of a request counts as this many entries if the response to it lists all
+     * settings of a topic or group.
+     */
     private static final int SETTINGS_WEIGHT = 16;
 
     private final RequestContext context;
@@ -44,8 +50,8 @@ final class BulkRequest {
     }
 
     /**
-     * The most list entries that a request may have to be handled on a network thread; negative if requests with this
-     * key always go to a bulk thread.
+     * The maximum number of list entries in a request that is handled on a network thread; negative if requests with
+     * this key always go to a bulk thread.
      */
     static int inlineEntries(ApiKeys key) {
         return switch (key) {
@@ -61,7 +67,10 @@ final class BulkRequest {
         };
     }
 
-    /** The number of entries that a parsed request is charged for. */
+    /**
+     * The number of list entries for which a parsed request must reserve memory. An entry counts
+     * {@link #SETTINGS_WEIGHT} times if its response lists all settings of a resource.
+     */
     static int chargedEntries(ApiKeys key, int entries) {
         return key == ApiKeys.DESCRIBE_CONFIGS || key == ApiKeys.CREATE_TOPICS ? SETTINGS_WEIGHT * entries : entries;
     }
@@ -77,8 +86,8 @@ final class BulkRequest {
 
     private CompletableFuture<Reply> start(
             KafkaApis apis, AppendOrder order, Consumer<String> onUnreadable, long baseBytes, int entries) {
-        // Even a request near or above MAX_BYTES may use another eighth of its size for entries. That suffices for the
-        // partitions of a produce request.
+        // The parsed list entries may use what the request's bytes leave of MAX_BYTES, but at least an eighth of the
+        // request's size. That minimum lets even the largest produce request list its partitions.
         int maxEntries = ListEntries.within(Math.max(MAX_BYTES - baseBytes, baseBytes / 8));
         long bytes = baseBytes + ListEntries.bytes(Math.min(entries, maxEntries) - ListEntries.FREE);
         var reserved = new CompletableFuture<Void>();

@@ -53,7 +53,8 @@ record Features(int clusterLevel) {
                                 .setName(name)
                                 .setMinVersionLevel(level)
                                 .setMaxVersionLevel(level)));
-        // Clients adopt the features with the highest epoch.
+        // Clients adopt the features with the highest epoch. The cluster level serves as the epoch, because it only
+        // rises.
         return response.setFinalizedFeaturesEpoch(clusterLevel);
     }
 

@@ -41,7 +41,7 @@ import org.apache.kafka.common.requests.FetchResponse;
  */
 final class FetchRequests extends KafkaEndpoint {
     private static final short HAS_TOPIC_ID = 13;
-    /** From this version on, an error includes the current leader and its address (KIP-951). */
+    /** From this version of Fetch on, an error includes the current leader and its address (KIP-951). */
     private static final short HAS_CURRENT_LEADER = 16;
 
     /**
@@ -66,8 +66,8 @@ final class FetchRequests extends KafkaEndpoint {
     private final FetchSessions sessions;
 
     /**
-     * The total number of session partitions that incremental fetches in flight are reading. The size of the session
-     * cache does not limit this number, because many connections can use one session at once.
+     * The number of partitions in the fetch session of each in-flight incremental fetch, summed over those fetches. The
+     * size of the session cache does not limit this number, because many connections can use one session at once.
      */
     private final AtomicInteger impliedPartitions = new AtomicInteger();
 
@@ -113,8 +113,9 @@ final class FetchRequests extends KafkaEndpoint {
         FetchSession session = (FetchSession) lookup;
         int implied = request.sessionEpoch() > 0 ? session.size() : 0;
         if (impliedPartitions.get() + implied > 2L * maxSessionPartitions && implied > 0) {
-            // Too many partitions are in flight. This error makes the client send a full request, whose partitions are
-            // charged to the request memory budget.
+            // The incremental fetches in flight cover too many partitions, which their small requests do not pay for.
+            // This error makes the client send a full request, whose partitions are charged to the request memory
+            // budget.
             return CompletableFuture.completedFuture(
                     Reply.of(new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
         }
@@ -275,8 +276,8 @@ final class FetchRequests extends KafkaEndpoint {
                             isolation == Isolation.READ_UNCOMMITTED
                                     ? null
                                     : fetched.aborted().stream()
-                                            // Omit a transaction that has only its abort marker here, because the
-                                            // client has nothing to skip.
+                                            // Omit a transaction that has only its abort marker in this partition,
+                                            // because the client has nothing to skip.
                                             .filter(aborted -> aborted.firstOffset() < aborted.lastOffset())
                                             .map(aborted -> new AbortedTransaction()
                                                     .setProducerId(aborted.producerId())

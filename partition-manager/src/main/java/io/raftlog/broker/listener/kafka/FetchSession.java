@@ -76,8 +76,8 @@ final class FetchSession implements FetchSessions.Lookup {
     }
 
     /**
-     * Validates the session epoch and the topic naming of a request. Returns {@link Errors#NONE} if they match the
-     * session.
+     * Checks that a request has the expected session epoch, and identifies topics as the session does: by id or by
+     * name. Returns {@link Errors#NONE} if so.
      */
     synchronized Errors check(int epoch, boolean requestByTopicId) {
         if (epoch != nextEpoch) {
@@ -113,8 +113,8 @@ final class FetchSession implements FetchSessions.Lookup {
     }
 
     /**
-     * A partition's memory, in units of ordinary partitions. An overlong topic name adds to it, because such a name can
-     * take as much memory as a hundred partitions.
+     * How many partitions this entry counts as: 1, or more if its topic name exceeds the legal length. Such a name can
+     * take as much memory as a hundred ordinary entries.
      */
     private static int weight(Key key) {
         return 1 + key.topic().length() / (Names.MAX_LENGTH + 1);
@@ -171,7 +171,8 @@ final class FetchSession implements FetchSessions.Lookup {
         partition.lastSent = now;
         boolean hasRecords = data.records().sizeInBytes() > 0;
         if (hasRecords && incremental) {
-            // Move the partition to the end, so that it cannot starve the others.
+            // Move the partition to the end of the session's order, so that it cannot fill every response and starve
+            // the others.
             partitions.remove(key);
             partitions.put(key, partition);
         }

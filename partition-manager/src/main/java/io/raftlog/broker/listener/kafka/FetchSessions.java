@@ -41,7 +41,7 @@ final class FetchSessions {
     private int partitions;
 
     /**
-     * @param maxPartitions the limit for all sessions together
+     * @param maxPartitions the maximum number of partitions in all sessions together
      * @param random generates session ids
      */
     FetchSessions(int maxPartitions, RandomGenerator random, LongSupplier nanoTime) {
@@ -95,7 +95,7 @@ final class FetchSessions {
         return known != null && known.session() == session ? session.id() : FetchMetadata.INVALID_SESSION_ID;
     }
 
-    /** The total memory of all cached sessions, in units of partitions. */
+    /** The total weight of all cached sessions. It estimates their memory, with one partition as the unit. */
     synchronized int partitions() {
         return partitions;
     }

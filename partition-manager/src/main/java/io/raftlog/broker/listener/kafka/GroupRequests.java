@@ -67,7 +67,10 @@ final class GroupRequests {
      */
     private static final int CREATE_TOPICS_TIMEOUT_MS = 3_000;
 
-    /** The results of a topic creation that count as success: the topic exists, or its creation is slow. */
+    /**
+     * The results of a topic creation that count as success: the topic exists, or the request timed out while the
+     * creation may still complete.
+     */
     private static final Set<Errors> CREATED =
             Set.of(Errors.NONE, Errors.TOPIC_ALREADY_EXISTS, Errors.REQUEST_TIMED_OUT);
 
@@ -241,8 +244,8 @@ final class GroupRequests {
         Predicate<String> isKept = Duplicates.limiter(Duplicates.MAX_REPEATED_PARTITIONS);
         for (OffsetFetchRequestTopics topic :
                 Objects.requireNonNullElse(group.topics(), List.<OffsetFetchRequestTopics>of())) {
-            // Leave an overlong topic name out of the key, because it would be copied for each partition. Such a topic
-            // has no offsets anyway.
+            // Leave an overlong topic name out of the key that detects duplicates, because the name would be copied for
+            // each partition. Such a topic has no offsets anyway.
             String name = topic.topicId() + (topic.name().length() <= Names.MAX_LENGTH ? topic.name() : "");
             topic.setPartitionIndexes(topic.partitionIndexes().stream()
                     .filter(partition -> isKept.test(partition + "/" + name))

@@ -66,12 +66,15 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private static final int ROUND_BYTES = 1 << 10;
 
     /**
-     * This many list entries of a pipelined request are not charged to the memory budget. That covers a produce request
-     * for one partition.
+     * The number of list entries in a pipelined request that are not charged to the memory budget. It is enough for a
+     * produce request for one partition.
      */
     private static final int FREE_PIPELINED_ENTRIES = 4;
 
-    /** Exactly one of {@code request} and {@code bulk} is present. */
+    /**
+     * A request that has been read from the socket. It is either parsed already ({@code request}), or left for a bulk
+     * thread to parse ({@code bulk}). The other of the two is null.
+     */
     private record Received(
             RequestContext context,
             @Nullable KafkaRequest request,
@@ -105,8 +108,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private final AppendOrder order = new AppendOrder();
     private boolean tickScheduled;
     /**
-     * The count towards {@link #MAX_ROUNDS}. It restarts when the queue is empty or the connection yields its event
-     * loop.
+     * The number of consecutive rounds so far; see {@link #MAX_ROUNDS}. It is reset when no request is queued or the
+     * connection yields its event loop.
      */
     private int rounds;
 
@@ -118,7 +121,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     /** The size of the requests that are queued or in flight. */
     private long pendingBytes;
-    /** Responses that are not completely written to the socket. */
+    /** The number of responses that are not completely written to the socket. */
     private int unflushedResponses;
 
     /** The memory of the unflushed responses. Records that are sent from their file take none. */
@@ -221,7 +224,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         return true;
     }
 
-    /** Parses a request and counts its entries, or defers both to a {@link BulkRequest}. */
+    /**
+     * Parses a request and charges its list entries to its memory lease. If there are too many entries for a network
+     * thread, or memory is short, both steps are deferred to a {@link BulkRequest}.
+     */
     private Received parseBody(RequestContext context, Frame frame) {
         int maxInline = BulkRequest.inlineEntries(context.header.apiKey());
         // The request's size in bytes is an upper bound for the number of its list entries: each entry and each list
@@ -239,7 +245,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         return new Received(context, null, new BulkRequest(context, frame, entries), frame);
     }
 
-    /** Charges the memory for a request's list entries to the request's lease. Returns false if there is no room. */
+    /**
+     * Charges the heap that a request's list entries take once parsed to the request's memory lease. Returns false if
+     * the memory pool has no room.
+     */
     private boolean tryCount(Frame frame, int entries) {
         boolean first = pendingBytes == 0;
         long bytes = ListEntries.bytes(entries - (first ? ListEntries.FREE : FREE_PIPELINED_ENTRIES));
@@ -316,8 +325,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     private void tick(ChannelHandlerContext context) {
         tickScheduled = false;
-        // The client does not count as idle while a request is queued. That request may hold a batch that must not
-        // overtake a failed one, so AppendOrder must keep its fences.
+        // The client does not count as idle while a request is queued. Idleness would make AppendOrder lift its fences,
+        // and a batch in the queued request could then overtake a batch that has failed.
         order.tick(context.channel().config().isAutoRead() && !frames.isWithinRequest() && queued.isEmpty());
         expireFences(context);
     }
@@ -416,7 +425,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         return entry.reply().handle((reply, failure) -> {
             entry.received().frame().memory().release();
             KafkaRequest request = entry.received().request();
-            // A bulk request handles the failures of its handler, so it fails only when the node stops.
+            // The request is null for a BulkRequest. That class turns its handler's failures into error responses
+            // itself, so a failure here means that the node is stopping.
             return failure == null ? reply : request == null ? Reply.CLOSE : request.failed(failure);
         });
     }
@@ -439,7 +449,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                     requestContext.correlationId(),
                     message);
         } catch (RuntimeException e) {
-            // Close the connection: responses must be sent in order, so the client would wait for this one forever.
+            // Close the connection: responses must be sent in order, so the client would wait forever for the response
+            // that cannot be serialized.
             LOG.error(
                     "cannot serialize a {} response of version {}; closing the connection of client {}",
                     requestContext.header.apiKey(),
@@ -457,8 +468,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         long responseBytes = bytes;
         unflushedBytes += responseBytes;
         unflushedResponses++;
-        // A large response makes the connection yield its event loop sooner. Produce and Fetch are exempt, because
-        // their responses grow only with the partitions that the client named.
+        // Count a large response as several rounds of work, so that the connection yields its event loop to other
+        // connections sooner. Produce and Fetch are exempt, because their responses grow only with the partitions that
+        // the client named.
         if (requestContext.header.apiKey() != ApiKeys.PRODUCE && requestContext.header.apiKey() != ApiKeys.FETCH) {
             rounds += (int) (responseBytes / ROUND_BYTES);
             yieldIfDue(context);
@@ -487,8 +499,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     }
 
     /**
-     * Whether the oldest request in flight is a produce request that waits for its quorum. A bulk request does not
-     * count, because it may instead be waiting for memory that the connection's next request holds.
+     * Whether the oldest request in flight is a produce request that waits for its quorum. Returns false for a
+     * {@link BulkRequest}, which may be waiting not for a quorum but for memory that the connection's next request
+     * holds.
      */
     private boolean awaitsQuorum() {
         InFlight oldest = inFlight.peekFirst();
@@ -532,7 +545,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         while (!inFlight.isEmpty()) {
             InFlight next = inFlight.remove();
             Received received = next.received();
-            // Exempt the memory from eviction. An eviction only closes the connection, which is already closed.
+            // Exempt the request's memory from eviction. An eviction frees memory by closing the connection, so it
+            // would free nothing here: the connection is already closed.
             received.frame().memory().pin();
             if (received.bulk() != null) {
                 received.bulk().onDisconnect();

@@ -57,7 +57,8 @@ final class KafkaErrors {
             case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
             case LIMIT_EXCEEDED, NODE_IN_USE -> Errors.POLICY_VIOLATION;
             case NOT_LEADER, REPLICA_NOT_HERE, NOT_READY -> Errors.NOT_LEADER_OR_FOLLOWER;
-            // librdkafka reports the records as "possibly persisted" after this error.
+            // The outcome is unknown, so use an error after which librdkafka reports the records as "possibly
+            // persisted".
             case LEADERSHIP_LOST -> Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
             case FENCED_LEADER_EPOCH -> Errors.FENCED_LEADER_EPOCH;
             case UNKNOWN_LEADER_EPOCH -> Errors.UNKNOWN_LEADER_EPOCH;

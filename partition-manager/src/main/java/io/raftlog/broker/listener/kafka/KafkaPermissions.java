@@ -227,7 +227,7 @@ final class KafkaPermissions {
                         each(request.transactionalIds(), DESCRIBE.transactionalId(ANY), DESCRIBE::transactionalId));
         add(ApiKeys.LIST_TRANSACTIONS, (ListTransactionsRequestData request) -> List.of(DESCRIBE.transactionalId(ANY)));
 
-        // The cluster
+        // Cluster administration
         fixed(
                 List.of(ALTER.cluster()),
                 Errors.NOT_CONTROLLER,

@@ -41,9 +41,9 @@ record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder or
     }
 
     /**
-     * Whether a disconnect cancels the request and frees its memory. A request that keeps running must stay charged, or
-     * reconnecting clients could fill the heap. JoinGroup and SyncGroup are exceptions, because the coordinator itself
-     * accounts for the memory of a waiting member.
+     * Whether a disconnect cancels the request and frees its memory. A request that keeps running after the disconnect
+     * must keep its memory lease, or reconnecting clients could fill the heap. JoinGroup and SyncGroup keep running but
+     * may release the lease, because the coordinator itself accounts for the memory of a waiting member.
      */
     boolean endsWithConnection() {
         return switch (key()) {

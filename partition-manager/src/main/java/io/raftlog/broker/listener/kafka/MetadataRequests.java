@@ -113,7 +113,10 @@ final class MetadataRequests {
                                         .orElseGet(() -> unknown(id)))));
     }
 
-    /** Waits for the leaders of the topics, and returns the image for the response. */
+    /**
+     * Waits until the topics' partitions have live leaders, or until the timeout. Returns the metadata image from which
+     * to build the response.
+     */
     private CompletableFuture<MetadataImage> withLeaders(
             Function<MetadataImage, Stream<Optional<RegisteredTopic>>> topics) {
         return backend.leaders()

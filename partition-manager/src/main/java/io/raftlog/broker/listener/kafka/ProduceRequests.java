@@ -43,12 +43,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. The batches of one connection enter their partition in request order.
  */
 final class ProduceRequests {
-    /** From this version on, an error includes the current leader and its address (KIP-951). */
+    /** From this version of Produce on, an error includes the current leader and its address (KIP-951). */
     private static final short HAS_CURRENT_LEADER = 10;
 
     private static final short HAS_MESSAGE = 8;
     private static final short HAS_ABORTABLE = 11;
-    /** From this version on the leader adds its partition to the producer's transaction (KIP-890). */
+    /**
+     * The first request version in which the leader, not the producer, adds a partition to the producer's transaction
+     * (KIP-890).
+     */
     private static final short LEADER_ENLISTS = 12;
 
     private static final short HAS_TOPIC_ID = 13;
@@ -131,8 +134,8 @@ final class ProduceRequests {
         Map<Comparable<?>, TopicProduceResponse> byTopic = new LinkedHashMap<>();
         Predicate<PartitionId> isKept = Duplicates.limiter(Duplicates.MAX_REPEATED_PARTITIONS);
         List<CompletableFuture<?>> results = new ArrayList<>();
-        // As in Kafka, refuse the whole request if it has transactional batches but no transactional id. The produce
-        // handler would refuse only those batches.
+        // As in Kafka, refuse the whole request if it has transactional batches but no transactional id. Without this
+        // check, the produce handler would refuse only the transactional batches.
         boolean lacksTransactionalId = request.transactionalId() == null
                 && request.data().topicData().stream()
                         .flatMap(topic -> topic.partitionData().stream())
@@ -241,8 +244,8 @@ final class ProduceRequests {
     }
 
     /**
-     * Checks that the records are allowed in this request version. No client retries after these errors, so later
-     * batches need not be fenced to preserve the order.
+     * Returns an error if this request version does not allow the records. No client retries after such an error. So no
+     * retry can be overtaken, and the producer's later batches need not be fenced.
      */
     private static Optional<ApiException> malformed(PartitionProduceData partition, short version) {
         try {

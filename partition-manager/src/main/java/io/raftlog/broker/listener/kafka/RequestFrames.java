@@ -62,7 +62,10 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     private int filled;
     private @Nullable Lease lease;
 
-    /** The lease of the latest small request that was admitted without checking the memory pool's capacity. */
+    /**
+     * The lease of the latest small request that was admitted without checking the memory pool's capacity. No other
+     * request of this connection gets that exemption until this lease is released.
+     */
     private @Nullable Lease exempt;
 
     private boolean waiting;

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the body of any request, and stops at a limit on its list entries. One byte on the wire can become a hundred
- * bytes of objects, so the size of a request does not bound its cost. Unknown tagged fields are skipped, because the
- * coordinator and the fetch sessions keep parts of requests.
+ * bytes of objects, so the size of a request does not bound its cost. Unknown tagged fields are skipped. They would
+ * otherwise stay in the heap, because the coordinator and the fetch sessions keep parts of requests.
  *
  * <p>Kafka's generated code calls {@link #remaining} once for each list, between reading its length and reading its
  * entries. This class uses that call to count the entries before any of them is allocated. {@code RequestParserTest}
@@ -29,7 +29,7 @@ final class RequestParser extends ByteBufferAccessor {
      */
     static final int MAX_LIST_ENTRIES = 32_768;
 
-    /** A request and its number of entries. The count may include one more for each list. */
+    /** A parsed request and the total number of entries in its lists. That number may be too high by one per list. */
     record Parsed(AbstractRequest body, int entries) {}
 
     /**

@@ -33,7 +33,7 @@ final class ResponseErrors {
 
     private ResponseErrors() {}
 
-    /** Abbreviates the long messages at any depth of a response, and returns whether there were any. */
+    /** Abbreviates the long error messages at any depth of a response. Returns whether it abbreviated any. */
     static boolean abbreviateMessages(Message message) {
         boolean changed = false;
         try {

@@ -19,8 +19,8 @@ import org.apache.kafka.common.protocol.Writable;
 import org.apache.kafka.common.record.internal.BaseRecords;
 
 /**
- * Serializes a response. Records are sent from their file without a copy. Small amounts are copied, which is cheaper
- * than a separate write.
+ * Serializes a response. Records are normally sent from their file without a copy. Small amounts of records are copied
+ * into the response instead, which is cheaper than a separate write.
  *
  * <p>Confined to the thread that writes one response.
  */

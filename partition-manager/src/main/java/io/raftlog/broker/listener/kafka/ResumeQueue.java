@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The connections that have yielded their event loop. Each iteration of a loop resumes only one of them, in FIFO order.
- * Other connections therefore wait no longer if there are many busy connections.
+ * So the delay for the loop's other connections does not grow with the number of busy ones.
  *
  * <p>Thread-safe. Each method must be called on the event loop that it is given.
  */
@@ -40,7 +40,10 @@ final class ResumeQueue {
         }
     }
 
-    /** Uses a scheduled task, because the event loop serves its sockets before it runs scheduled tasks. */
+    /**
+     * Schedules {@link #resumeNext} with a delay of zero. The event loop serves its sockets before it runs a scheduled
+     * task, so the other connections get their turn first.
+     */
     private void schedule(EventExecutor loop) {
         loop.schedule(() -> resumeNext(loop), 0, TimeUnit.NANOSECONDS);
     }

@@ -79,7 +79,8 @@ final class TopicDeletionRequests {
                     .map(topic -> new Target(null, KafkaBackend.uuid(topic.id())))
                     .filter(distinct::contains);
             if (byId.isPresent() && !duplicates.contains(byName)) {
-                // Merge the two entries into one with both a name and an id, which is then refused.
+                // The request lists this topic both by name and by id. Merge the two entries into one with both fields,
+                // which is then refused as malformed.
                 entries.add(new Target(byName.name(), byId.get().id()));
                 distinct.remove(byName);
                 distinct.remove(byId.get());

@@ -56,7 +56,10 @@ final class TopicPartitionsRequests {
         });
     }
 
-    /** @param firstPartition applies to the first topic; the others start at 0 */
+    /**
+     * @param firstPartition the partition at which the page starts in the first topic; the other topics start at
+     *     partition 0
+     */
     private DescribeTopicPartitionsResponseData page(
             MetadataImage image, SortedSet<String> topics, int firstPartition, int limit) {
         var response = new DescribeTopicPartitionsResponseData();

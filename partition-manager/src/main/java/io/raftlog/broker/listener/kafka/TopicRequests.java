@@ -92,7 +92,8 @@ final class TopicRequests {
 
     /**
      * Runs the action for each topic, and returns one result for each name. A name that occurs more than once is
-     * refused. If the remaining entries together add too many partitions, all entries fail.
+     * refused. If the other topics together would add too many partitions ({@code newPartitions}), every topic is
+     * refused.
      */
     private static <T, R> CompletableFuture<List<R>> forEachTopic(
             Collection<T> topics,
@@ -162,7 +163,7 @@ final class TopicRequests {
             }
             configs.put(config.name(), config.value());
         }
-        // Kafka reports invalid configs before invalid partitions.
+        // Check the configs first, because Kafka reports invalid configs before invalid partitions.
         RequestException.throwIfPresent(TopicConfigs.check(configs, 1));
         List<List<Integer>> assignments = assignments(topic);
         int replicas = assignments.isEmpty()
@@ -181,7 +182,10 @@ final class TopicRequests {
         return new TopicCreation.NewTopic(request, assignments);
     }
 
-    /** The replicas of each partition. */
+    /**
+     * Returns the node ids that the request assigns to each partition, in partition order. Empty if the request has no
+     * assignments.
+     */
     private static List<List<Integer>> assignments(CreatableTopic topic) {
         if (!topic.assignments().isEmpty()
                 && (topic.replicationFactor() != CreateTopicsRequest.NO_REPLICATION_FACTOR

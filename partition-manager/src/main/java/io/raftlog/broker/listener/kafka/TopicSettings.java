@@ -46,7 +46,7 @@ final class TopicSettings implements ConfigResources {
                 .thenApply(topic -> of(topic.configs(), topic.replicationFactor()));
     }
 
-    /** All configs of a topic with these overrides, sorted by name. */
+    /** Returns all configs of a topic, sorted by name. {@code set} holds the values that override the defaults. */
     List<Setting> of(Map<String, String> set, int replicationFactor) {
         Map<String, Object> defaults =
                 TopicConfigs.values(TopicConfigs.effective(Map.of(), replicationFactor, nodeDefaults));
@@ -70,7 +70,8 @@ final class TopicSettings implements ConfigResources {
         if (isSet) {
             synonyms.add(new Synonym(key.name, value, ConfigSource.TOPIC_CONFIG));
         }
-        // If a broker config exists in several units (ms, minutes, hours), Kafka lists none as a synonym.
+        // List the broker config as a synonym only if there is exactly one. If it exists in several units (ms, minutes,
+        // hours), Kafka lists none of them.
         List<ConfigSynonym> brokerSynonyms =
                 ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS.getOrDefault(key.name, List.of());
         if (brokerSynonyms.size() == 1) {

@@ -110,7 +110,7 @@ final class TransactionRequests {
                             .produce()
                             .initProducer()
                             .thenApply(newId -> response.setProducerId(newId).setProducerEpoch((short) 0)),
-                    // Every client retries after this error.
+                    // Report any refusal as this error, because every client retries after it.
                     refusal -> response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
         }
         var current = new TransactionalProducer(id, request.producerId(), request.producerEpoch());
@@ -143,8 +143,8 @@ final class TransactionRequests {
                 .flatMap(topic -> topic.partitions().stream().map(index -> partition(topic.name(), index)))
                 .toList();
         if (partitions.contains(Optional.<PartitionId>empty())) {
-            // A partition is unknown. As in Kafka, none of the partitions is added, and duplicates appear only once in
-            // the response.
+            // A partition is unknown. As in Kafka, none of the partitions is added to the transaction, and the response
+            // lists each partition once, even if the request repeats it.
             request.v3AndBelowTopics()
                     .forEach(topic -> topic.setPartitions(
                             topic.partitions().stream().distinct().toList()));
@@ -255,7 +255,7 @@ final class TransactionRequests {
         return attempt(() -> operation.get().thenApply(done -> Errors.NONE), refusal -> error(refusal, supportsFenced));
     }
 
-    /** Runs an operation that may throw a refusal or fail with one. */
+    /** Runs the operation. If it throws or its future fails, {@code refused} turns the refusal into the result. */
     private static <T> CompletableFuture<T> attempt(
             Supplier<CompletableFuture<T>> operation, Function<Refusal, T> refused) {
         return CompletableFuture.completedFuture(operation)

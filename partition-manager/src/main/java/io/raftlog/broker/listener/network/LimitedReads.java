@@ -8,7 +8,7 @@ import java.util.function.IntSupplier;
 
 /** Netty's default receive buffers, with an upper limit that the connection sets before each socket read. */
 public final class LimitedReads extends AdaptiveRecvByteBufAllocator {
-    /** Netty's default for sockets. */
+    /** The maximum number of reads from one socket per iteration of the event loop. This is Netty's default. */
     private static final int READS_PER_TURN = 16;
 
     private final IntSupplier maxBytes;

@@ -36,7 +36,10 @@ public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection
     /** Up to this many elements, a search scans the list instead of using a hash index. */
     private static final int MAX_SCAN = 8;
 
-    /** An element, hashed by its key. {@code prev} and {@code next} are only a membership flag, not a linked list. */
+    /**
+     * An element, hashed by its key. Unlike in Kafka's class, {@code prev} and {@code next} form no linked list. They
+     * only show whether the element is in a collection.
+     */
     public interface Element {
         int prev();
 
@@ -69,7 +72,7 @@ public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection
         elements.forEachRemaining(this::mustAdd);
     }
 
-    /** Whether this collection may take an element, given its key. */
+    /** Whether the element's key allows it to be added. By default, the key must not be in this collection yet. */
     boolean admits(E element) {
         return !contains(element);
     }

@@ -139,7 +139,8 @@ final class BackupFolder implements AutoCloseable {
             try {
                 found.add(new Previous(each, Manifest.read(each)));
             } catch (CommandFailure damaged) {
-                // Skip the damaged backup and try an older one. If there is none, all records are copied.
+                // Skip the damaged backup and try an older one. If there is no usable earlier backup, the new backup
+                // copies all records from the cluster.
                 continue;
             }
             if (!isIncomplete(each)) {
@@ -227,8 +228,8 @@ final class BackupFolder implements AutoCloseable {
     }
 
     /**
-     * Hard-links the oldest files of a partition from an earlier backup, so that their records need not be copied
-     * again.
+     * Reuses the oldest files of a partition from an earlier backup. Creates hard links to them in {@code into}, so
+     * that their records need not be copied again.
      *
      * @param first the partition's current log start offset
      * @return the linked files; empty if there are none
@@ -255,7 +256,10 @@ final class BackupFolder implements AutoCloseable {
         return List.of();
     }
 
-    /** Hard-links the files. Returns false if hard links are unsupported, or a file is gone or is a symbolic link. */
+    /**
+     * Creates hard links in the folder {@code into} to the partition's files in the earlier {@code backup}. Returns
+     * false, and leaves no links, if hard links are unsupported or if a file is missing or is a symbolic link.
+     */
     private static boolean tryLink(List<RecordFile> files, Path backup, String topic, int partition, Path into)
             throws IOException {
         try {

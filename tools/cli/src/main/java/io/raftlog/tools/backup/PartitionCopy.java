@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread.
  */
 final class PartitionCopy {
-    /** Finds files of an earlier backup that need not be copied again. */
+    /** Reuses the files of an earlier backup, so that their records need not be copied again. */
     interface Linker {
         /**
-         * Links the reusable files and returns them.
+         * Hard-links the earlier backup's files that are still valid into the new backup, and returns them.
          *
          * @param first the partition's current log start offset
          */
@@ -98,9 +98,9 @@ final class PartitionCopy {
     }
 
     /**
-     * Removes the files linked from an earlier backup that do not match the partition's log. This happens if a recovery
-     * from a lost majority has truncated the log. A batch includes its offset and leader epoch, so if one batch
-     * matches, all earlier ones do (Raft §5.3).
+     * Removes the files that were taken over from an earlier backup but do not match the partition's log. Such files
+     * exist if a recovery from a lost majority has truncated the log. A batch includes its offset and leader epoch, so
+     * if one batch matches, all earlier ones do (Raft §5.3), and the search stops there.
      */
     private void unlinkDiverged(long end) throws Exception {
         while (!files.isEmpty()) {
@@ -171,7 +171,7 @@ final class PartitionCopy {
                         ErrorCode.CORRUPT_BATCH, name + ": the leader sent " + batch + " with a wrong checksum");
             }
             if (batch.nextOffset() > next) {
-                // An empty batch only advances the offset.
+                // An empty batch is not written to the backup. It only advances the offset.
                 if (batch.count() > 0) {
                     fileFor(batch).write(batch);
                     records += batch.count();

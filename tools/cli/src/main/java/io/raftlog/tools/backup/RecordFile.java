@@ -96,7 +96,7 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
     Optional<String> invalid(Path folder, RecordBatch batch) {
         return RecordBatchValidator.validateCopy(batch.writtenBy(0, (short) 0, 0))
                 .refusal()
-                // A codec that cannot be loaded in this process does not make the batch invalid.
+                // Ignore UNSUPPORTED_BATCH: a batch is not invalid just because this process cannot load its codec.
                 .filter(refusal -> refusal.code() != ErrorCode.UNSUPPORTED_BATCH)
                 .map(refusal -> folder.resolve(name()) + ": the batch with offsets " + batch.baseOffset() + " to "
                         + batch.lastOffset() + " is invalid: " + refusal.message());

@@ -38,7 +38,8 @@ final class RecordFileWriter implements AutoCloseable {
         this.first = first;
         this.end = first;
         this.path = folder.resolve(RecordFile.nameOf(first));
-        // Fail if the file exists. It would be a hard link into an earlier backup, which writing would damage.
+        // Fail if the file exists. An existing file would be a hard link to a file of an earlier backup, so writing to
+        // it would damage that backup.
         this.file = OwnerOnly.open(path, StandardOpenOption.CREATE_NEW);
         this.out = new CheckedOutputStream(new BufferedOutputStream(Channels.newOutputStream(file), 1 << 20), crc);
     }

@@ -53,8 +53,8 @@ final class ClusterPlan {
     /** Returns the cluster's state with new, free ports for all nodes. */
     static ClusterState moved(ClusterState cluster, int firstPort) {
         int count = cluster.nodes().size();
-        // Skip the advertised Raft ports. A moved node keeps its advertised port, and connections to that port are
-        // still routed to it.
+        // Do not choose a port that a node advertises as its Raft port. A node keeps advertising that port after it
+        // gets new ports, and connections to it are still routed to that node.
         Set<Integer> known =
                 cluster.nodes().stream().map(ClusterState.Member::knownRaftPort).collect(Collectors.toSet());
         List<Integer> ports = FreePorts.find(firstPort, 3 * count).stream()

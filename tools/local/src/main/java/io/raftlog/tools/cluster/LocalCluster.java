@@ -184,7 +184,10 @@ public final class LocalCluster implements AutoCloseable {
         return directory.state().nodes().stream().map(this::report).toList();
     }
 
-    /** Returns the files of the optional preload library, which the node's process loads at its next start. */
+    /**
+     * Returns the paths of the node's {@code LD_PRELOAD} library, with which tests change its clock. If the library
+     * exists, the node loads it at its next start.
+     */
     public NodePreload preloadOf(int id) {
         return new NodePreload(directory.node(id));
     }
@@ -421,7 +424,7 @@ public final class LocalCluster implements AutoCloseable {
     /** Returns the ports of the given stopped nodes that other processes are using. */
     private static List<Integer> portsInUse(List<ClusterState.Member> nodes) {
         return nodes.stream()
-                // No other process can take the ports of a node that has its own network namespace.
+                // Skip nodes with their own network namespace, because no other process can take their ports.
                 .filter(node -> node.location().networkNamespace().isEmpty())
                 .flatMap(node -> node.ports().boxed())
                 .filter(port -> !FreePorts.isFree(port))

@@ -47,7 +47,8 @@ final class NodeProcess {
         }
         config.setProperty("kafka.listen", node.kafkaAddress().toString());
         config.setProperty("http.listen", node.httpAddress().toString());
-        // The quick start guides of Kafka's clients rely on automatic topic creation.
+        // Enable automatic topic creation on a local cluster, because the quick start guides of Kafka's clients rely on
+        // it.
         config.setProperty("auto.create.topics.enable", "true");
         cluster.config().forEach(config::setProperty);
         node.config().forEach(config::setProperty);

@@ -29,7 +29,7 @@ final class ProgressTimeout {
         this.timeoutNanos = timeout.toNanos();
     }
 
-    /** Records activity other than CPU use. */
+    /** Restarts the timeout because of activity other than CPU use. */
     void recordActivity(long nowNanos) {
         progressNanos = nowNanos;
     }
@@ -37,7 +37,8 @@ final class ProgressTimeout {
     /**
      * Records an observation, and returns whether the processes are stuck. The first call starts the timeout.
      *
-     * @param reached the number of milestones so far; must be bounded, or the timeout might never expire
+     * @param reached the number of milestones reached so far. It must not grow forever, because each increase restarts
+     *     the timeout
      * @param cpu the total CPU time of the processes whose work cannot be observed otherwise
      */
     boolean hasExpired(long reached, Duration cpu, long nowNanos) {

@@ -129,7 +129,7 @@ final class ReadinessWaiter {
             return Optional.of(
                     client.admin().nodeStatus(node.address()).get(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
         } catch (ExecutionException | CompletionException | TimeoutException | RaftlogException e) {
-            // The caller polls again until its timeout.
+            // Ignore the failure, because the caller polls again until its timeout.
             return Optional.empty();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -33,7 +33,7 @@ final class Bridge {
     /**
      * Creates the bridge for an accepted connection.
      *
-     * @param forward the lane from the client to the target
+     * @param forward the simulated network path from the client to the target
      */
     Bridge(ProxyLoop loop, Relay relay, SocketChannel accepted, SocketAddress target, Lane forward, Lane reverse)
             throws IOException {

@@ -66,7 +66,10 @@ final class Flow {
         }
     }
 
-    /** Discards the queued bytes if the lane is dropping traffic. Called only after the target is connected. */
+    /**
+     * Discards the queued bytes if this direction of the link, the {@link Lane}, is dropping traffic. Called only after
+     * the target is connected.
+     */
     void applyCondition() {
         if (lane.condition().state() == LinkState.DROPPED && !chunks.isEmpty()) {
             chunks.clear();
@@ -76,8 +79,8 @@ final class Flow {
     }
 
     /**
-     * Returns whether the connection must be reset: the lane has stopped dropping bytes, but the drops have left a gap
-     * in the stream.
+     * Returns whether the connection must be reset: the proxy has stopped dropping bytes in this direction, but the
+     * drops have left a gap in the stream.
      */
     boolean mustReset() {
         return lostBytes && lane.condition().state() != LinkState.DROPPED;

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * these links and reach every node, so a test can send requests to an isolated node that still considers itself the
  * leader.
  *
- * <p>A relay accepts connections even while a lane is cut, but forwards nothing. In a real network partition the
- * connection would not be established, but the caller sees a timeout in both cases.
+ * <p>A relay accepts connections even while its direction of the link is cut, but forwards nothing. In a real network
+ * partition the connection would not be established, but the caller sees a timeout in both cases.
  *
  * <p>Thread-safe.
  */
@@ -163,7 +163,7 @@ public final class ProxiedNetwork implements AutoCloseable {
         loop.call(() -> relaysAlong(Set.of(direction)).forEach(relay -> relay.halfClose(lane(direction))));
     }
 
-    /** The number of open connections that were dialed in this direction. */
+    /** The number of open connections that the direction's source node has opened to its target node. */
     public int connections(Direction dialed) {
         var count = new int[1];
         loop.call(() -> links.stream()

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  * A listening port that forwards connections from one node to one address of another node.
  *
  * <p>The relay refuses connections while the target refuses them, so that a crashed node looks the same as without the
- * proxy. While a lane is cut, the relay never refuses, because a network partition causes timeouts rather than
- * refusals.
+ * proxy. While either direction of the link is cut, the relay never refuses, because a network partition causes
+ * timeouts rather than refusals.
  *
  * <p>Confined to the event loop.
  */
@@ -113,7 +113,10 @@ final class Relay {
         }
     }
 
-    /** Reopens the listener if the target accepts connections again, or if a lane is cut. */
+    /**
+     * Reopens the listener if the target accepts connections again, or if either direction of the link is cut. Across a
+     * cut link, a client could not see that the target refuses connections.
+     */
     private void checkTarget() {
         if (closed || listener != null) {
             return;

@@ -13,7 +13,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that define a load. */
+/** The command-line options that define the load that a benchmark generates. */
 final class BenchLoadOptions {
     private static final long WARM_UP_DIVISOR = 10;
 

@@ -169,8 +169,8 @@ final class ClusterRecover extends ChangingSubcommand {
                 .anyMatch(move -> move.phase() == ReplicaMove.Phase.RECOVERING)) {
             return false;
         }
-        // Also check readiness and leaders, because a node that has not restarted yet reports the placement from before
-        // the recovery.
+        // The check above can pass too early, because a node that has not restarted yet reports the placement from
+        // before the recovery. So also require that the survivors are ready and that every group has a leader.
         var cluster = await(admin().describeCluster());
         return cluster.metadataLeader().isPresent()
                 && HealthView.ready(cluster).containsAll(plan.survivors())

@@ -50,9 +50,9 @@ public record InstalledNode(@Nullable Path file, Map<String, String> environment
 
     /**
      * Returns the addresses of this node and of the other founding nodes, so that commands work while this node is
-     * down. Only the Raft ports of the other nodes are known, so their client ports are guessed from the distance
-     * between this node's two ports. If a guessed port belongs to another cluster, the check of the cluster id rejects
-     * the connection.
+     * down. Only the Raft ports of the other nodes are known. Their client ports are guessed, assuming the same
+     * difference between Raft port and client port as on this node. If a guessed port belongs to another cluster, the
+     * check of the cluster id rejects the connection.
      */
     public ClientConfig clientConfig() {
         NodeConfig config = config();

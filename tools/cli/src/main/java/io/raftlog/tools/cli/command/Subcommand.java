@@ -38,7 +38,7 @@ public abstract class Subcommand implements Callable<Integer> {
         GlobalOptions global();
     }
 
-    /** The system property that {@code logback.xml} reads. */
+    /** The system property from which {@code logback.xml} reads the log level. */
     private static final String LOG_LEVEL = "raftlog.log.level";
 
     @Spec
@@ -92,7 +92,10 @@ public abstract class Subcommand implements Callable<Integer> {
         return Stream.of(text.split("\n", -1)).map(Names::escaped).collect(Collectors.joining("\n"));
     }
 
-    /** Prints a list. In place of an empty table, prints {@code hint} on standard error. */
+    /**
+     * Prints a list. If the list is empty and the output format is a table, prints {@code hint} on standard error
+     * instead.
+     */
     protected final <T> void printList(List<T> rows, Function<List<T>, List<String>> table, String hint) {
         if (rows.isEmpty() && global().output.isText()) {
             say(hint);
@@ -163,7 +166,10 @@ public abstract class Subcommand implements Callable<Integer> {
                         .filter(servers -> !servers.isBlank()));
     }
 
-    /** Returns this machine's node, unless the working directory has a local cluster or {@code RAFTLOG_DATA} is set. */
+    /**
+     * Returns the node that is installed on this machine, if any. Returns empty if the user means a local cluster
+     * instead: the working directory has one, or {@code RAFTLOG_DATA} is set.
+     */
     protected final Optional<InstalledNode> installedNode() {
         boolean meansLocalCluster =
                 !stdio().environment().getOrDefault("RAFTLOG_DATA", "").isBlank()
@@ -198,8 +204,8 @@ public abstract class Subcommand implements Callable<Integer> {
     }
 
     /**
-     * Waits for a response. The timeout exceeds {@code --timeout}, so that the client times out first and its error is
-     * reported.
+     * Waits for a response. The wait is 5 s longer than {@code --timeout}, so that the client times out first and its
+     * error is reported.
      */
     public final <T> T await(CompletableFuture<T> response) throws ExecutionException, InterruptedException {
         long millis = global().timeout.plusSeconds(5).toMillis();

@@ -52,7 +52,7 @@ final class Bundle {
         this.deadlineNanos = System.nanoTime() + timeout.toNanos();
     }
 
-    /** Starts to collect one text file. */
+    /** Adds a text file to the bundle, and starts collecting its content in the background. */
     void add(String name, Callable<String> text) {
         start(name, () -> Map.of(name, text.call().getBytes(UTF_8)));
     }

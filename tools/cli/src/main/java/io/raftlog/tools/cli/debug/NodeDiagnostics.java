@@ -124,7 +124,7 @@ final class NodeDiagnostics {
                         in.skipNBytes(Math.max(0, Files.size(file) - MAX_LOG_BYTES));
                         logs.put(String.valueOf(file.getFileName()), in.readNBytes(MAX_LOG_BYTES));
                     } catch (NoSuchFileException e) {
-                        // The file was rolled after it was listed.
+                        // Skip the file: log rotation removed it after it was listed.
                     }
                 }
             }

@@ -41,7 +41,7 @@ final class ThreadDump {
         if (ProcessIdentity.of(pid).filter(ProcessIdentity::isPaused).isPresent()) {
             throw CommandFailure.failed("process " + pid + " is stopped by a signal");
         }
-        // Opening the attach socket takes a SIGQUIT, which would kill a process that is not a JVM.
+        // A JVM opens its attach socket when it gets a SIGQUIT. That signal would kill a process that is not a JVM.
         if (!Processes.isJava(pid)) {
             throw CommandFailure.failed("process " + pid + " is not a JVM");
         }

@@ -41,7 +41,8 @@ public final class LineFormat {
     /**
      * Parses a format.
      *
-     * @throws IllegalArgumentException if a verb is not supported for input, or two verbs have no literal between them
+     * @throws IllegalArgumentException if a verb (a placeholder such as {@code %k}) is not supported for input, or two
+     *     verbs have no literal text between them
      */
     public static LineFormat parse(String format) {
         String line = format.endsWith("\\n") ? format.substring(0, format.length() - 2) : format;

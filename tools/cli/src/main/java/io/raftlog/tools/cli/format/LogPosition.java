@@ -26,7 +26,10 @@ public sealed interface LogPosition {
 
     record Offset(long offset) implements LogPosition {}
 
-    /** The position {@code records} records before the end, or the log start offset if there are fewer. */
+    /**
+     * The position that lies the given number of records before the end, or the log start offset if the partition has
+     * fewer records.
+     */
     record BeforeEnd(long records) implements LogPosition {}
 
     /** The first record with this timestamp or a later one. */

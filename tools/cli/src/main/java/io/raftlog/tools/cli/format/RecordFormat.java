@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread, because it counts records.
  */
 public final class RecordFormat {
-    /** A literal or a verb of the format, which writes its part of a record. */
+    /** One part of the format string: literal text or a {@code %} verb. It writes its share of a record's output. */
     private interface Part {
         void write(RecordView record, long count, OutputStream out) throws IOException;
     }

@@ -51,7 +51,7 @@ record GroupView(
      * @param first the log start offset; empty if unknown, as are {@code end}, {@code lag} and {@code behindMs}
      * @param member the name of the member that reads the partition; null if there is none
      * @param inFlightOffset the offset of the record being processed; empty if none is
-     * @param state {@code ok} or the problem
+     * @param state {@code ok}, or a description of the partition's problem
      */
     record Partition(
             String topic,

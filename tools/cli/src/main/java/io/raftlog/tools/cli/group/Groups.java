@@ -81,8 +81,8 @@ final class Groups {
     static String name(GroupDescription.Member member) {
         return member.instanceId().orElseGet(() -> {
             String id = member.memberId();
-            // In Kafka's classic group protocol, a member id begins with the client id. Strip it, so that the name does
-            // not repeat it.
+            // In Kafka's classic group protocol, a member id begins with the client id. Strip that prefix, so that the
+            // client id does not appear twice in the name.
             String own = id.startsWith(member.clientId() + "-")
                     ? id.substring(member.clientId().length() + 1)
                     : id;

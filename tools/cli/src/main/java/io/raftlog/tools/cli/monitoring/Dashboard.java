@@ -13,7 +13,7 @@ final class Dashboard {
     private static final Map<String, Object> SOURCE = fields("type", "prometheus", "uid", "${source}");
 
     /**
-     * A graph.
+     * One graph of the Grafana dashboard.
      *
      * @param unit the unit of the values, as Grafana names it
      * @param expression the PromQL query; {@code $in} stands for the chosen cluster

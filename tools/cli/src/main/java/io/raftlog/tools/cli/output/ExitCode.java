@@ -35,7 +35,7 @@ public enum ExitCode {
         return number;
     }
 
-    /** The exit code for a refusal. */
+    /** Returns the exit code for a request that the cluster refused with {@code code}. */
     public static ExitCode of(ErrorCode code) {
         return switch (code) {
             case UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP, UNKNOWN_NODE, NOT_FOUND -> NOT_FOUND;

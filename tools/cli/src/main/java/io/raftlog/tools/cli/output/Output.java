@@ -26,7 +26,8 @@ public final class Output {
     }
 
     /**
-     * Returns an output that adds the cluster id to each value, as a last line in text and as a field in JSON or YAML.
+     * Returns an output that adds the cluster id to each value that it prints, as a last line in text and as a field in
+     * JSON or YAML.
      */
     public Output about(String clusterId) {
         return new Output(stdout, format, clusterId);

@@ -56,7 +56,7 @@ final class RecordLine {
 
     /** Whether the line has exactly the fields that {@code consume -o jsonl} prints. */
     static boolean is(byte[] line) {
-        // Checking the prefix rules out nearly all other lines without parsing them.
+        // Check the prefix first, so that nearly all lines in other formats are rejected without parsing.
         if (line.length < PREFIX.length || !Arrays.equals(line, 0, PREFIX.length, PREFIX, 0, PREFIX.length)) {
             return false;
         }

@@ -26,8 +26,8 @@ record FutureRecord(int partition, long offset, String timestamp) {
     private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
 
     /**
-     * Finds the first future record of each partition that has a leader. Returns an empty list if any leader does not
-     * respond.
+     * For each partition that has a leader, finds the first record whose timestamp is more than {@link #MAX_CLOCK_SKEW}
+     * in the future. Returns an empty list if any leader does not respond.
      */
     static List<FutureRecord> of(RaftlogClient client, TopicDescription description) {
         Instant future = Instant.now().plus(MAX_CLOCK_SKEW);

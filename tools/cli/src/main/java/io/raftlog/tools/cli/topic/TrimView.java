@@ -24,7 +24,10 @@ record TrimView(String topic, boolean applied, List<Partition> partitions) {
         }
     }
 
-    /** The number of deleted offsets; compaction may have removed some of their records already. */
+    /**
+     * The number of offsets that the trim deletes. The true number of records may be lower, because compaction may have
+     * removed some already.
+     */
     long records() {
         return partitions.stream().mapToLong(each -> each.then() - each.now()).sum();
     }
