@@ -70,7 +70,8 @@ final class CoordinatorEpoch implements AutoCloseable {
         this.threads = threads;
         this.topics = new TopicsImage(metadata);
         var partition = new GroupLogPartition(log, image, transactions, threads.background(), onFailure);
-        loaded = partition.loaded();
+        var started = new CompletableFuture<Void>();
+        loaded = partition.loaded().thenCompose(summary -> started);
         var config = new GroupCoordinatorConfig(settings.coordinatorConfig());
         overrides = new GroupOverrides(settings);
         overrides.update(metadata.groupConfigs());
@@ -84,7 +85,7 @@ final class CoordinatorEpoch implements AutoCloseable {
                 .withPartitionWriter(partition)
                 .withLoader(partition)
                 .withCoordinatorShardBuilderSupplier(() -> new GroupShard.Builder(
-                        shard(config, overrides.library()), metadata, waiters, settings, overrides))
+                        shard(config, overrides.library()), metadata, waiters, settings, overrides, started))
                 .withWriteTimeout(WRITE_TIMEOUT)
                 .withCoordinatorRuntimeMetrics(new NoRuntimeMetrics())
                 .withCoordinatorMetrics(groupMetrics)
@@ -103,7 +104,10 @@ final class CoordinatorEpoch implements AutoCloseable {
         return builder;
     }
 
-    /** See {@link GroupLogPartition#loaded}. Kafka's runtime only logs a failed load, and then refuses every request. */
+    /**
+     * Completes when the group log is loaded and the coordinator has started on it. Kafka's runtime only logs a failure
+     * of either step, and then refuses every request.
+     */
     CompletableFuture<?> loaded() {
         return loaded;
     }

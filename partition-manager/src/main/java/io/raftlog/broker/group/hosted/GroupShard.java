@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -57,12 +58,14 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
      */
     private final GroupMaps<ApiMessage, Long, CoordinatorRecord> pendingByKey;
 
+    private final CompletableFuture<Void> started;
     private MetadataImage topics;
 
     private GroupShard(Builder builder) {
         SnapshotRegistry registry = Objects.requireNonNull(builder.registry);
         Time time = Objects.requireNonNull(builder.time);
         topics = builder.topics;
+        started = builder.started;
         pending = new GroupMaps<>(registry);
         pendingByKey = new GroupMaps<>(registry);
         index = new GroupIndex(registry, builder.waiters);
@@ -125,9 +128,15 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
 
     @Override
     public void onLoaded(CoordinatorMetadataImage newImage) {
-        topics = ((TopicsImage) newImage).image();
-        library.onLoaded(newImage);
-        deleteOrphans();
+        try {
+            topics = ((TopicsImage) newImage).image();
+            library.onLoaded(newImage);
+            deleteOrphans();
+            started.complete(null);
+        } catch (RuntimeException | LinkageError e) {
+            started.completeExceptionally(e);
+            throw e;
+        }
     }
 
     @Override
@@ -235,17 +244,21 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         private final HeartbeatWaiters waiters;
         private final GroupSettings settings;
         private final GroupOverrides overrides;
+        private final CompletableFuture<Void> started;
         private @Nullable SnapshotRegistry registry;
         private @Nullable Time time;
         private @Nullable CoordinatorTimer<CoordinatorRecord> timer;
         private @Nullable CoordinatorExecutor<CoordinatorRecord> executor;
 
+        /** @param started completed with the outcome of {@link GroupShard#onLoaded} */
         Builder(
                 GroupCoordinatorShard.Builder library,
                 MetadataImage topics,
                 HeartbeatWaiters waiters,
                 GroupSettings settings,
-                GroupOverrides overrides) {
+                GroupOverrides overrides,
+                CompletableFuture<Void> started) {
+            this.started = started;
             this.overrides = overrides;
             this.library = library;
             this.topics = topics;

@@ -63,6 +63,29 @@ class FailedStartTest {
         assertThat(groups.await(groups.coordinator().list())).isEmpty();
     }
 
+    @Test
+    void aFailureAfterTheLogIsLoadedIsReportedAndRetried() {
+        groups.settle();
+        List<StatusNotice> reported = new ArrayList<>();
+        groups.world.onOpen = () -> reported.addAll(groups.coordinator().notices());
+        // A coordinator schedules its first timer task when its log is loaded.
+        groups.world.onSchedule = () -> {
+            if (reported.isEmpty()) {
+                throw new IllegalStateException("the timer is broken");
+            }
+        };
+
+        groups.failOver(0, true);
+        groups.settle();
+
+        assertThat(reported).singleElement().satisfies(notice -> {
+            assertThat(notice.code()).isEqualTo(ErrorCode.COORDINATOR_FAILED);
+            assertThat(notice.message()).contains("the timer is broken");
+        });
+        assertThat(groups.coordinator().notices()).isEmpty();
+        assertThat(groups.await(groups.coordinator().list())).isEmpty();
+    }
+
     private void append(GroupRecord record) {
         GroupLogImage image = groups.log.image();
         var unused = groups.log.leader().append(image.epoch(), image.endOffset(), List.of(record));

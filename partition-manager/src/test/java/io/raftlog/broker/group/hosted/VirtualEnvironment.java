@@ -25,6 +25,9 @@ final class VirtualEnvironment {
     /** Runs before each start of a coordinator. If it throws, the start fails with that exception. */
     Runnable onOpen = () -> {};
 
+    /** Runs before a coordinator schedules a timer task. If it throws, the scheduling fails with that exception. */
+    Runnable onSchedule = () -> {};
+
     CoordinatorThreads open() {
         onOpen.run();
         VirtualTimer timer = new VirtualTimer();
@@ -89,6 +92,7 @@ final class VirtualEnvironment {
 
         @Override
         public void add(TimerTask task) {
+            onSchedule.run();
             entries.add(new TimerTaskEntry(task, nowMs + task.delayMs));
         }
 
