@@ -41,6 +41,8 @@
     <netty.version>4.2.17.Final</netty.version>
     <protobuf.version>4.36.2</protobuf.version>
     <kafka.version>4.3.2</kafka.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <jose4j.version>0.9.7</jose4j.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
     <micrometer.version>1.17.3</micrometer.version>
@@ -221,6 +223,21 @@
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-transaction-coordinator</artifactId>
         <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>kafka-metadata</artifactId>
+        <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bitbucket.b_c</groupId>
+        <artifactId>jose4j</artifactId>
+        <version>${jose4j.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>
