@@ -50,6 +50,7 @@ class ArchitectureRules {
             Map.entry("log", "raft-log"),
             Map.entry("format", "raft-log"),
             Map.entry("budget", "raft-log"),
+            Map.entry("tls", "raft-log"),
             Map.entry("partition", "raft-log"),
             Map.entry("raft", "raft-log"),
             Map.entry("metadata", "partition-manager"),

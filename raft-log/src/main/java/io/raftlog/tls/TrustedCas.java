@@ -1,0 +1,62 @@
+package io.raftlog.tls;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A set of CAs that validates certificate chains (RFC 5280). An empty set trusts nobody: it never falls back to the
+ * CAs of the system.
+ *
+ * <p>Immutable.
+ */
+final class TrustedCas {
+    /** The key exchange that the JDK passes to a trust manager in TLS 1.3. */
+    private static final String AUTH_TYPE = "UNKNOWN";
+
+    private final @Nullable X509TrustManager validator;
+
+    TrustedCas(List<X509Certificate> certificates) {
+        this.validator = certificates.isEmpty() ? null : validator(certificates);
+    }
+
+    private static X509TrustManager validator(List<X509Certificate> certificates) {
+        try {
+            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+            store.load(null, null);
+            for (X509Certificate certificate : certificates) {
+                store.setCertificateEntry("ca-" + store.size(), certificate);
+            }
+            TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+            factory.init(store);
+            return (X509TrustManager) factory.getTrustManagers()[0];
+        } catch (IOException | GeneralSecurityException e) {
+            throw new IllegalStateException("this JVM cannot validate certificates", e);
+        }
+    }
+
+    boolean isEmpty() {
+        return validator == null;
+    }
+
+    void checkClient(List<X509Certificate> chain) throws CertificateException {
+        validator().checkClientTrusted(chain.toArray(X509Certificate[]::new), AUTH_TYPE);
+    }
+
+    void checkServer(List<X509Certificate> chain) throws CertificateException {
+        validator().checkServerTrusted(chain.toArray(X509Certificate[]::new), AUTH_TYPE);
+    }
+
+    private X509TrustManager validator() throws CertificateException {
+        if (validator == null) {
+            throw new CertificateException("no CA is trusted");
+        }
+        return validator;
+    }
+}
