@@ -7,6 +7,7 @@ import io.raftlog.metadata.v1.AlterTopic;
 import io.raftlog.metadata.v1.AppendGroupRecords;
 import io.raftlog.metadata.v1.AssignedNodes;
 import io.raftlog.metadata.v1.Barrier;
+import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.Command;
@@ -45,6 +46,9 @@ public final class Commands {
     /** The cluster level that introduced the recovery from a lost majority. */
     public static final int RECOVERY_LEVEL = 2;
 
+    /** The cluster level that introduced users, ACLs, quotas and the security mode. */
+    public static final int ACCESS_LEVEL = 2;
+
     private Commands() {}
 
     /** The lowest cluster level at which a command may be proposed. Below it, some nodes may not understand it. */
@@ -52,6 +56,7 @@ public final class Commands {
         return switch (command.getCommandCase()) {
             case CHANGE_TRANSACTIONS -> TRANSACTIONS_LEVEL;
             case ALTER_GROUP_CONFIGS -> GROUP_CONFIGS_LEVEL;
+            case ACCESS -> ACCESS_LEVEL;
             case MEMBERSHIP -> command.getMembership().hasRecover() ? RECOVERY_LEVEL : 1;
             // The level is raised one step at a time, so the cluster must be at the preceding level. The exception is a
             // new cluster without nodes, which may start at any level.
@@ -141,6 +146,20 @@ public final class Commands {
                         .addAllUnsetConfigs(unset)
                         .setMaxGroups(maxGroups))
                 .build();
+    }
+
+    /** @param id random and unpredictable, such as {@link UUID#randomUUID} */
+    public static Command changeAccess(UUID id, ChangeAccess.Builder change) {
+        return Command.newBuilder().setAccess(change.setId(ByteStrings.of(id))).build();
+    }
+
+    /**
+     * Puts a new cluster into the mode {@code enforce}. It has no effect once a node has registered.
+     *
+     * @param id see {@link #changeAccess}
+     */
+    public static Command startEnforcing(UUID id) {
+        return changeAccess(id, ChangeAccess.newBuilder().setStartEnforcing(true));
     }
 
     public static Command allocateProducerIds(int nodeId, int count) {

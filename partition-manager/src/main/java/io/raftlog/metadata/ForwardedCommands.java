@@ -46,6 +46,7 @@ public final class ForwardedCommands {
     private static boolean isForJoining(Command command) {
         return command.hasBarrier()
                 || command.hasRegisterNode()
+                || command.getAccess().hasStartEnforcing()
                 || command.getMembership().hasReplaceMetadataReplica()
                 // A new cluster's level is raised before any node has registered. Several founding nodes may try; only
                 // the first attempt has an effect.

@@ -6,9 +6,11 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftlog.format.Format;
 import io.raftlog.format.NewerCommandException;
+import io.raftlog.metadata.access.AccessCodec;
 import io.raftlog.metadata.transaction.PartitionIds;
 import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.v1.Address;
+import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.Done;
@@ -94,6 +96,7 @@ public final class MetadataCodec {
             case ALTER_TOPIC -> ByteStrings.uuid(command.getAlterTopic().getTopicId());
             case DELETE_TOPIC -> ByteStrings.uuid(command.getDeleteTopic().getTopicId());
             case MEMBERSHIP -> validate(command.getMembership());
+            case ACCESS -> validate(command.getAccess());
             case CHANGE_TRANSACTIONS ->
                 command.getChangeTransactions().getChangesList().forEach(MetadataCodec::validate);
             case RAISE_LEVEL -> {
@@ -129,6 +132,13 @@ public final class MetadataCodec {
             case DRAIN_NODE, UNDRAIN_NODE, REMOVE_NODE, METADATA_REPLICA_REMOVED -> {}
             case CHANGE_NOT_SET -> throw unknownKind();
         }
+    }
+
+    private static void validate(ChangeAccess change) {
+        if (change.getChangeCase() == ChangeAccess.ChangeCase.CHANGE_NOT_SET) {
+            throw unknownKind();
+        }
+        AccessCodec.validate(change);
     }
 
     private static void validate(TransactionChange change) {

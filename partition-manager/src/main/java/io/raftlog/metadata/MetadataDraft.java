@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.Refusal;
 import java.util.Collection;
@@ -44,6 +45,7 @@ final class MetadataDraft {
 
     private ClusterMembership membership;
     private GroupConfigs groupConfigs;
+    private AccessImage access;
     private int level;
     private long nextProducerId;
     private long version;
@@ -55,6 +57,7 @@ final class MetadataDraft {
         deletedTopics = before.deletedTopics();
         membership = before.membership();
         groupConfigs = before.groupConfigs();
+        access = before.access();
         level = before.level();
         nextProducerId = before.nextProducerId();
         version = before.version();
@@ -145,6 +148,11 @@ final class MetadataDraft {
         version++;
     }
 
+    void changeAccess(AccessImage changed) {
+        access = changed;
+        version++;
+    }
+
     void addPartitions(UUID topicId, List<PartitionAssignment> added) {
         RegisteredTopic topic = topic(topicId).orElseThrow();
         RegisteredTopic larger = topic.withMorePartitions(added);
@@ -208,7 +216,7 @@ final class MetadataDraft {
         MetadataImage next = version == before.version()
                 ? before
                 : new MetadataImage(
-                        version, level, nodes, membership, topics, deletedTopics, groupConfigs, nextProducerId);
+                        version, level, nodes, membership, topics, deletedTopics, groupConfigs, access, nextProducerId);
         return new Decision(next, reply);
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.model.PartitionId;
 import java.util.Collections;
 import java.util.Map;
@@ -26,6 +27,7 @@ public final class MetadataImage {
             Collections.emptySortedMap(),
             Set.of(),
             GroupConfigs.NONE,
+            AccessImage.EMPTY,
             1);
 
     private final long version;
@@ -36,6 +38,7 @@ public final class MetadataImage {
     private final Map<UUID, RegisteredTopic> topicsById;
     private final Set<UUID> deletedTopics;
     private final GroupConfigs groupConfigs;
+    private final AccessImage access;
     private final long nextProducerId;
 
     MetadataImage(
@@ -46,6 +49,7 @@ public final class MetadataImage {
             SortedMap<String, RegisteredTopic> topics,
             Set<UUID> deletedTopics,
             GroupConfigs groupConfigs,
+            AccessImage access,
             long nextProducerId) {
         this.version = version;
         this.level = level;
@@ -57,6 +61,7 @@ public final class MetadataImage {
         // Consecutive images share this set, so the caller must not change it.
         this.deletedTopics = Collections.unmodifiableSet(deletedTopics);
         this.groupConfigs = groupConfigs;
+        this.access = access;
         this.nextProducerId = nextProducerId;
     }
 
@@ -129,6 +134,11 @@ public final class MetadataImage {
         return groupConfigs;
     }
 
+    /** Users, ACLs, quotas and the security mode. */
+    public AccessImage access() {
+        return access;
+    }
+
     /** The first producer id that is not allocated yet. */
     public long nextProducerId() {
         return nextProducerId;
@@ -144,6 +154,7 @@ public final class MetadataImage {
                 && topics.equals(that.topics)
                 && deletedTopics.equals(that.deletedTopics)
                 && groupConfigs.equals(that.groupConfigs)
+                && access.equals(that.access)
                 && nextProducerId == that.nextProducerId;
     }
 
@@ -155,7 +166,8 @@ public final class MetadataImage {
     @Override
     public String toString() {
         return "version " + version + ", level " + level + ": nodes " + nodes.values() + ", " + membership + ", topics "
-                + topics.values() + ", deleted " + deletedTopics + ", " + groupConfigs + ", next producer id "
+                + topics.values() + ", deleted " + deletedTopics + ", " + groupConfigs + ", " + access
+                + ", next producer id "
                 + nextProducerId;
     }
 }

@@ -3,6 +3,8 @@ package io.raftlog.metadata;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftlog.format.Format;
+import io.raftlog.metadata.access.AccessCodec;
+import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.metadata.transaction.PartitionIds;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.v1.ReplicaOfNode;
@@ -61,6 +63,9 @@ final class MetadataSnapshotCodec {
                 .byGroup()
                 .forEach((groupId, configs) -> builder.addGroupConfigs(
                         SnapshotGroupConfigs.newBuilder().setGroupId(groupId).putAllConfigs(new TreeMap<>(configs))));
+        if (image.access().revision() > 0) {
+            builder.setAccess(AccessCodec.encode(image.access()));
+        }
         encode(snapshot.groups(), builder);
         snapshot.transactions().stream()
                 .sorted(Comparator.comparing(Transaction::id))
@@ -108,6 +113,7 @@ final class MetadataSnapshotCodec {
                                 .map(ByteStrings::uuid)
                                 .collect(Collectors.toCollection(LinkedHashSet::new)),
                         new GroupConfigs(groupConfigs),
+                        snapshot.hasAccess() ? AccessCodec.decode(snapshot.getAccess()) : AccessImage.EMPTY,
                         snapshot.getNextProducerId()),
                 decodeGroups(snapshot),
                 snapshot.getTransactionsList().stream()

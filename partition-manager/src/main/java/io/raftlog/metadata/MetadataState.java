@@ -1,8 +1,10 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.access.AccessDraft;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transactions;
 import io.raftlog.metadata.v1.AlterGroupConfigs;
+import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.Command;
@@ -107,6 +109,7 @@ public final class MetadataState {
             case APPEND_GROUP_RECORDS -> new Decision(image, groupLog.append(command.getAppendGroupRecords()));
             case CHANGE_TRANSACTIONS -> changeTransactions(command.getChangeTransactions());
             case MEMBERSHIP -> changeMembership(command.getMembership());
+            case ACCESS -> changeAccess(command.getAccess());
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("empty command");
         };
     }
@@ -131,6 +134,19 @@ public final class MetadataState {
         MetadataDraft draft = draft();
         return image.groupConfigs().refusal(command).map(draft::refused).orElseGet(() -> {
             draft.configure(image.groupConfigs().after(command));
+            return draft.done();
+        });
+    }
+
+    private Decision changeAccess(ChangeAccess command) {
+        MetadataDraft draft = draft();
+        var access = new AccessDraft(
+                image.access(), command, image.version() + 1, image.nodes().keySet());
+        if (access.isObsolete()) {
+            return draft.done();
+        }
+        return access.apply().map(draft::refused).orElseGet(() -> {
+            draft.changeAccess(access.result());
             return draft.done();
         });
     }

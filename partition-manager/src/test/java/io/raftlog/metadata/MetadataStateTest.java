@@ -282,6 +282,7 @@ class MetadataStateTest {
                 image.topics(),
                 new LinkedHashSet<>(deleted),
                 image.groupConfigs(),
+                image.access(),
                 1);
         var snapshot = new MetadataSnapshot(new EntryPosition(1, 1), full, metadata.state.groupLog());
         var restored = new MetadataState(MetadataSnapshotCodec.decode(MetadataSnapshotCodec.encode(snapshot)));

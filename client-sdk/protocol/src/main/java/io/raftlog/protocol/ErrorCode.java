@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /**
  * The errors with which raftlog refuses or fails a request. Each error has a stable number, which is sent on the wire
  * and printed as {@code RL-1004}. The first two digits give the category: 10 names and requests, 20 routing and
- * availability, 30 records and sequences, 40 node and disk, 50 the client, 60 consumer groups.
+ * availability, 30 records and sequences, 40 node and disk, 50 the client, 60 consumer groups, 70 security.
  *
  * <p>Immutable.
  */
@@ -156,7 +156,37 @@ public enum ErrorCode {
             "A higher offset is already committed, and the commit does not allow a rewind."),
     INSTANCE_ID_IN_USE(6007, false, DID_NOT_HAPPEN, "Another live member of the group has this instance id."),
     GROUP_NOT_EMPTY(6008, false, DID_NOT_HAPPEN, "The group has running members: stop them first."),
-    NOTHING_TO_UNDO(6009, false, DID_NOT_HAPPEN, "No reset of the group's offsets can be undone.");
+    NOTHING_TO_UNDO(6009, false, DID_NOT_HAPPEN, "No reset of the group's offsets can be undone."),
+
+    UNAUTHENTICATED(7001, false, DID_NOT_HAPPEN, "The cluster requires a login, and the caller has not logged in."),
+    AUTHENTICATION_FAILED(7002, false, DID_NOT_HAPPEN, "The password, token or certificate was not accepted."),
+    NOT_AUTHORIZED(7003, false, DID_NOT_HAPPEN, "The caller lacks a permission that the request needs."),
+    SESSION_ENDED(
+            7004, true, UNKNOWN, "The login has expired, or its user was deleted or disconnected, during the request."),
+    LOGIN_UNAVAILABLE(7005, true, DID_NOT_HAPPEN, "The node cannot check a login at the moment."),
+    TLS_REQUIRED(
+            7010, false, DID_NOT_HAPPEN, "The connection is not encrypted, but the node or the login requires TLS."),
+    TLS_HANDSHAKE_FAILED(
+            7011,
+            false,
+            DID_NOT_HAPPEN,
+            "The other end does not speak TLS, or a certificate is untrusted, expired or for another host."),
+    CERTIFICATE_UNUSABLE(
+            7012,
+            false,
+            DID_NOT_HAPPEN,
+            "A certificate or key cannot be read, has expired, or does not fit the other."),
+    CERTIFICATE_EXPIRING(7013, false, NO_REQUEST, "A certificate of the node expires soon."),
+    KEYS_MISSING(7014, false, DID_NOT_HAPPEN, "The node has no keys, but its addresses or its cluster require them."),
+    UNKNOWN_USER(7020, false, DID_NOT_HAPPEN, "There is no such user, or it has no such credential."),
+    USER_EXISTS(7021, false, DID_NOT_HAPPEN, "A user of this name already exists."),
+    INVALID_CREDENTIAL(7022, false, DID_NOT_HAPPEN, "The name or the password of a user is not acceptable."),
+    MODE_CHANGE_REFUSED(
+            7030,
+            false,
+            DID_NOT_HAPPEN,
+            "The cluster stays in the mode open: a node has no keys, or users and ACLs are not confirmed."),
+    SECURITY_NOT_ENFORCED(7031, false, NO_REQUEST, "The node serves callers that have no login or no permission.");
 
     /** Whether the failed operation may have taken effect. */
     public enum Outcome {

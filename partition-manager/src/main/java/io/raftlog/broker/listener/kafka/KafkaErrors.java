@@ -86,11 +86,25 @@ final class KafkaErrors {
             case INSTANCE_ID_IN_USE -> Errors.UNRELEASED_INSTANCE_ID;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
             case LEVEL_TOO_LOW -> Errors.UNSUPPORTED_VERSION;
+            // A request that names a topic, a group or a transactional id replaces this with the resource's own error.
+            case NOT_AUTHORIZED -> Errors.CLUSTER_AUTHORIZATION_FAILED;
+            case UNAUTHENTICATED, AUTHENTICATION_FAILED, SESSION_ENDED, TLS_REQUIRED ->
+                Errors.SASL_AUTHENTICATION_FAILED;
+            case UNKNOWN_USER -> Errors.RESOURCE_NOT_FOUND;
+            case USER_EXISTS -> Errors.DUPLICATE_RESOURCE;
+            case INVALID_CREDENTIAL -> Errors.UNACCEPTABLE_CREDENTIAL;
             // Requests of Kafka clients never result in these errors.
             case PARTITION_NOT_OWNED,
                     OFFSET_BEYOND_END,
                     OFFSET_WOULD_GO_BACK,
                     NOTHING_TO_UNDO,
+                    LOGIN_UNAVAILABLE,
+                    TLS_HANDSHAKE_FAILED,
+                    CERTIFICATE_UNUSABLE,
+                    CERTIFICATE_EXPIRING,
+                    KEYS_MISSING,
+                    MODE_CHANGE_REFUSED,
+                    SECURITY_NOT_ENFORCED,
                     INTERNAL,
                     CONFIG_BROKEN,
                     WRONG_DATA_DIRECTORY,

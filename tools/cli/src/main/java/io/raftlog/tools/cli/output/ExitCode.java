@@ -20,6 +20,8 @@ public enum ExitCode {
     UNAVAILABLE(4),
     /** A check failed. */
     CHECK_FAILED(5),
+    /** The connection or the login was not accepted, or a permission is missing. */
+    DENIED(6),
     /** A node refuses to run until an operator acts, so a supervisor must not restart it ({@code EX_CONFIG}). */
     DO_NOT_RESTART(78),
     /** The command was interrupted. */
@@ -38,7 +40,8 @@ public enum ExitCode {
     /** Returns the exit code for a request that the cluster refused with {@code code}. */
     public static ExitCode of(ErrorCode code) {
         return switch (code) {
-            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP, UNKNOWN_NODE, NOT_FOUND -> NOT_FOUND;
+            case UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP, UNKNOWN_NODE, UNKNOWN_USER, NOT_FOUND -> NOT_FOUND;
+            case UNAUTHENTICATED, AUTHENTICATION_FAILED, NOT_AUTHORIZED, TLS_REQUIRED, TLS_HANDSHAKE_FAILED -> DENIED;
             case CHECK_FAILED -> CHECK_FAILED;
             default -> code.retriable() ? UNAVAILABLE : FAILED;
         };

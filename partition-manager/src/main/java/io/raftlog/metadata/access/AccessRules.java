@@ -1,0 +1,129 @@
+package io.raftlog.metadata.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.raftlog.model.Acl;
+import io.raftlog.model.QuotaEntity;
+import io.raftlog.model.ScramCredential;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.Refusal;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Validates users, ACLs and quotas. Each method returns a refusal, or empty if its argument is valid.
+ *
+ * <p>The limits bound the heap that every node needs for them. They are constants, because all replicas must refuse
+ * the same commands.
+ */
+public final class AccessRules {
+    /** The maximum number of ACLs in one command, which keeps its Raft entry under 1 MiB. */
+    public static final int MAX_ACLS_PER_CHANGE = 1_000;
+
+    static final int MAX_USERS = 10_000;
+    static final int MAX_ACLS = 20_000;
+    static final int MAX_QUOTAS = 10_000;
+    static final int MAX_NAME_BYTES = 255;
+    static final int MAX_SALT_BYTES = 128;
+
+    /** In an ACL these names mean every user, and a caller without a login. */
+    private static final Set<String> RESERVED_USERS = Set.of(Acl.WILDCARD, "ANONYMOUS");
+
+    private AccessRules() {}
+
+    /** Kafka reports an invalid user name as an unacceptable credential. */
+    public static Optional<Refusal> checkUserName(String name) {
+        return RESERVED_USERS.contains(name)
+                ? Optional.of(new Refusal(
+                        ErrorCode.INVALID_CREDENTIAL,
+                        "the user name \"" + name + "\" has a special meaning in ACLs",
+                        "choose another name"))
+                : checkText(ErrorCode.INVALID_CREDENTIAL, "user name", name, MAX_NAME_BYTES);
+    }
+
+    public static Optional<Refusal> checkCredentials(List<ScramCredential> credentials) {
+        if (credentials.stream().map(ScramCredential::mechanism).distinct().count() < credentials.size()) {
+            return Optional.of(Refusal.of(ErrorCode.INVALID_CREDENTIAL, "two credentials have the same mechanism"));
+        }
+        return credentials.stream()
+                .flatMap(credential -> defect(credential).stream())
+                .findFirst()
+                .map(defect -> Refusal.of(ErrorCode.INVALID_CREDENTIAL, defect));
+    }
+
+    private static Optional<String> defect(ScramCredential credential) {
+        String name = credential.mechanism().mechanismName();
+        int keyBytes = credential.mechanism().keyBytes();
+        if (credential.iterations() < ScramCredential.MIN_ITERATIONS
+                || credential.iterations() > ScramCredential.MAX_ITERATIONS) {
+            return Optional.of(name + " needs " + ScramCredential.MIN_ITERATIONS + " to "
+                    + ScramCredential.MAX_ITERATIONS + " iterations, not " + credential.iterations());
+        }
+        if (credential.salt().length == 0 || credential.salt().length > MAX_SALT_BYTES) {
+            return Optional.of("a salt must have 1 to " + MAX_SALT_BYTES + " bytes");
+        }
+        return credential.storedKey().length == keyBytes && credential.serverKey().length == keyBytes
+                ? Optional.empty()
+                : Optional.of("the keys of " + name + " must have " + keyBytes + " bytes");
+    }
+
+    /** Checks the ACLs that one command adds and removes. */
+    public static Optional<Refusal> checkChange(List<Acl> acls) {
+        return acls.size() > MAX_ACLS_PER_CHANGE
+                ? Optional.of(new Refusal(
+                        ErrorCode.LIMIT_EXCEEDED,
+                        "one change has at most " + MAX_ACLS_PER_CHANGE + " ACLs, not " + acls.size(),
+                        "split it, and add the ACLs that deny first"))
+                : acls.stream().flatMap(acl -> check(acl).stream()).findFirst();
+    }
+
+    public static Optional<Refusal> check(Acl acl) {
+        ErrorCode code = ErrorCode.INVALID_REQUEST;
+        if (acl.principal().indexOf(':') < 0) {
+            return Optional.of(new Refusal(
+                    code,
+                    "the principal \"" + Names.printable(acl.principal()) + "\" has no type",
+                    "write it as " + Acl.USER_PREFIX + "NAME"));
+        }
+        if (acl.resourceType() == Acl.ResourceType.CLUSTER
+                && !acl.resourceName().equals(Acl.CLUSTER_NAME)) {
+            return Optional.of(Refusal.of(code, "the only valid name of the cluster resource is " + Acl.CLUSTER_NAME));
+        }
+        return checkText(code, "principal", acl.principal(), Acl.USER_PREFIX.length() + MAX_NAME_BYTES)
+                .or(() -> checkText(code, "host", acl.host(), MAX_NAME_BYTES))
+                .or(() -> checkText(code, "resource name", acl.resourceName(), MAX_NAME_BYTES));
+    }
+
+    public static Optional<Refusal> check(QuotaEntity entity) {
+        if (entity.user() == null && entity.clientId() == null) {
+            return Optional.of(Refusal.of(ErrorCode.INVALID_REQUEST, "a quota needs a user, a client id or both"));
+        }
+        return checkEntityName("user name", Objects.requireNonNullElse(entity.user(), QuotaEntity.DEFAULT))
+                .or(() -> checkEntityName(
+                        "client id", Objects.requireNonNullElse(entity.clientId(), QuotaEntity.DEFAULT)));
+    }
+
+    private static Optional<Refusal> checkEntityName(String what, String name) {
+        return name.equals(QuotaEntity.DEFAULT)
+                ? Optional.empty()
+                : checkText(ErrorCode.INVALID_REQUEST, what, name, MAX_NAME_BYTES);
+    }
+
+    /** Control characters are refused, because a name with them could pass for another in a list or a log. */
+    private static Optional<Refusal> checkText(ErrorCode code, String what, String text, int maxBytes) {
+        if (text.isEmpty()) {
+            return Optional.of(Refusal.of(code, "the " + what + " is empty"));
+        }
+        if (text.getBytes(UTF_8).length > maxBytes) {
+            return Optional.of(Refusal.of(
+                    code, "the " + what + " \"" + Names.printable(text) + "\" has more than " + maxBytes + " bytes"));
+        }
+        return Names.escaped(text).equals(text)
+                ? Optional.empty()
+                : Optional.of(Refusal.of(
+                        code, "the " + what + " \"" + Names.printable(text) + "\" contains a control character"));
+    }
+}

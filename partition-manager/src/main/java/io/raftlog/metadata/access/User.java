@@ -1,0 +1,30 @@
+package io.raftlog.metadata.access;
+
+import io.raftlog.model.ScramCredential;
+import io.raftlog.model.ScramMechanism;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A stored user.
+ *
+ * <p>Immutable.
+ *
+ * @param credentials at most one for each mechanism; none if the user logs in with a certificate or a token
+ * @param sessionEpoch the metadata version at which the user was created or last disconnected. A session ends when its
+ *     user is missing or has another epoch than at the login, so it does not pass to a new user of the same name.
+ */
+public record User(String name, List<ScramCredential> credentials, long sessionEpoch) {
+    public User {
+        credentials = credentials.stream()
+                .sorted(Comparator.comparing(ScramCredential::mechanism))
+                .toList();
+    }
+
+    public Optional<ScramCredential> credential(ScramMechanism mechanism) {
+        return credentials.stream()
+                .filter(credential -> credential.mechanism() == mechanism)
+                .findFirst();
+    }
+}
