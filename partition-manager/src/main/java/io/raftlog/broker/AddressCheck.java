@@ -39,7 +39,7 @@ import java.util.concurrent.CompletableFuture;
 final class AddressCheck {
     /** A ping tells the receiver that the sender is running, and which ports the sender has. */
     private static final PeerPort.Method<Ping, Empty> PING =
-            new PeerPort.Method<>("ping", Ping.parser(), Empty.parser());
+            new PeerPort.Method<>("ping", Ping.parser(), Empty.parser()).sentBy(Ping::getNodeId);
 
     private static final Duration INTERVAL = Duration.ofSeconds(2);
     /** A probe of a client port needs a new connection, so ports that work are probed less often. */

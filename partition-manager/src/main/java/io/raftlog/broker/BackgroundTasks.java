@@ -149,7 +149,8 @@ final class BackgroundTasks implements AutoCloseable {
                 replica,
                 consensus.metadata(),
                 node.images(),
-                MetadataGroup.TIMEOUT);
+                MetadataGroup.TIMEOUT,
+                node.security()::startsEnforcing);
     }
 
     /**

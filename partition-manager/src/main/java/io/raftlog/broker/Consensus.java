@@ -162,7 +162,8 @@ record Consensus(
                                 metadataGroupId,
                                 storage.generation().contacts(config.foundingNodes()),
                                 node.images()::latest,
-                                storage.generation())),
+                                storage.generation(),
+                                node.security())),
                 groupId -> {
                     if (!groupId.equals(metadataGroupId)) {
                         return storage.replicas().open(PartitionId.fromUuid(groupId));

@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
@@ -40,10 +41,12 @@ record NodeContext(
         NodeThreads threads,
         PeriodicTasks tasks,
         NodeBudgets budgets,
+        NodeSecurity security,
         CompletableFuture<PeerPort> peerPort,
         Optional<Monitoring> monitoring,
         Resources resources) {
     static NodeContext create(NodeConfig config, Resources resources) throws NodeStartException {
+        NodeSecurity security = NodeSecurity.load(config, InstantSource.system());
         LatestMetadata images = new LatestMetadata();
         NodeBudgets budgets = NodeBudgets.of(
                 Runtime.getRuntime().maxMemory(),
@@ -55,6 +58,10 @@ record NodeContext(
         notices.add(() -> NodeNotices.clockSkew(config.nodeId(), clock));
         var tasks = new PeriodicTasks(config.nodeId());
         notices.add(tasks::notices);
+        notices.add(security::notices);
+        if (security.hasKeys()) {
+            resources.add(tasks.create("keys", security::refresh)).wake();
+        }
         return new NodeContext(
                 config,
                 images,
@@ -63,6 +70,7 @@ record NodeContext(
                 resources.add(NodeThreads.start()),
                 tasks,
                 budgets,
+                security,
                 new CompletableFuture<>(),
                 monitoring,
                 resources);

@@ -55,6 +55,9 @@ record Storage(
         Generation generation = Generation.open(config.nodeId(), new LocalDisk(), directory.root(), directory::hasData);
         HaltHistory halts = HaltHistory.open(directory, config.nodeId());
         node.notices().add(halts::notices);
+        FailStop failStop = halting.apply(halts.notes());
+        node.security().persist();
+        node.images().listen(image -> node.security().follow(image, directory.directoryId(), failStop));
         List<StatusNotice> codecs = NativeCodecs.prepare(config.nodeId(), directory.nativeLibraries());
         node.notices().add(() -> codecs);
         DiskSpaceGuard space = DiskSpaceGuard.open(directory.root(), config.disk());
@@ -90,6 +93,6 @@ record Storage(
         node.measure(HeapShare.PRODUCERS, state::producerBytes);
         node.measure(HeapShare.ABORTED_TRANSACTIONS, state::abortedBytes);
         node.measure(HeapShare.SEGMENTS, () -> ReplicaStateLimits.segmentBytes(replicas));
-        return new Storage(directory, generation, halts, halting.apply(halts.notes()), space, replicas, state);
+        return new Storage(directory, generation, halts, failStop, space, replicas, state);
     }
 }

@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.raftlog.model.NodeAddress;
@@ -22,7 +25,15 @@ import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
 import io.raftlog.record.RecordBatches;
+import io.raftlog.tls.CertifiedKey;
+import io.raftlog.tls.ClusterAuthority;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -36,8 +47,30 @@ final class TestClient implements AutoCloseable {
     private final ManagedChannel channel;
 
     TestClient(NodeAddress address) {
-        channel = NettyChannelBuilder.forAddress(address.host(), address.port())
-                .usePlaintext()
+        this(address, InsecureChannelCredentials.create());
+    }
+
+    /** Connects with TLS, and logs in with a certificate of the admin. */
+    static TestClient asAdmin(NodeAddress address, ClusterAuthority authority) {
+        CertifiedKey admin = authority.issueAdmin(Instant.now());
+        try {
+            return new TestClient(
+                    address,
+                    TlsChannelCredentials.newBuilder()
+                            .trustManager(bytes(authority.certificatesPem()))
+                            .keyManager(bytes(admin.chainPem()), bytes(admin.keyPem()))
+                            .build());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static InputStream bytes(String pem) {
+        return new ByteArrayInputStream(pem.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    TestClient(NodeAddress address, ChannelCredentials credentials) {
+        channel = NettyChannelBuilder.forAddress(address.host(), address.port(), credentials)
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .build();
     }

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.ChangeNodeResponse;
@@ -28,12 +29,16 @@ import io.raftlog.protocol.v1.ReplicaMove;
 import io.raftlog.protocol.v1.ReplicaStatus;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.raft.FailStop;
+import io.raftlog.tls.ClusterAuthority;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -109,6 +114,29 @@ final class TestCluster implements AutoCloseable {
         return with(Map.of("group.initial.rebalance.delay.ms", "0"));
     }
 
+    /** Gives all nodes the keys of {@link #authority}. A new cluster then starts in the mode {@code enforce}, and {@link #client} is the admin. */
+    TestCluster secured() throws IOException {
+        if (!Files.exists(securityFile())) {
+            Files.createDirectories(folder);
+            OwnerOnly.write(
+                    securityFile(), ClusterAuthority.create(Instant.now()).toPem());
+        }
+        return with(Map.of("security.file", securityFile().toString()));
+    }
+
+    /** The file {@code cluster.pem} of a {@link #secured} cluster. */
+    Path securityFile() {
+        return folder.resolve("cluster.pem");
+    }
+
+    ClusterAuthority authority() {
+        try {
+            return ClusterAuthority.read(securityFile());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** Polls a condition, starting immediately. */
     static ConditionFactory eventually() {
         return await().atMost(TIMEOUT).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
@@ -147,7 +175,10 @@ final class TestCluster implements AutoCloseable {
         Map<String, String> settings = settings(nodeId);
         settings.putAll(own);
         Node node = Node.start(NodeConfig.of(settings), FAIL);
-        running.put(nodeId, new Running(node, new TestClient(node.address())));
+        TestClient client = settings.getOrDefault("security.file", "").isEmpty()
+                ? new TestClient(node.address())
+                : TestClient.asAdmin(node.address(), authority());
+        running.put(nodeId, new Running(node, client));
         return node;
     }
 

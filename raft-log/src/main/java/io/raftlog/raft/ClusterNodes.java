@@ -34,6 +34,15 @@ public interface ClusterNodes {
     /** Whether the node belongs to the cluster, according to this node's metadata, which may be stale. */
     boolean contains(int nodeId);
 
+    /** Whether the node was removed from the cluster, and has not joined again with a new data directory. */
+    default boolean wasRemoved(int nodeId) {
+        return false;
+    }
+
+    default PeerSecurity security() {
+        return PeerSecurity.NONE;
+    }
+
     /** The Raft group from which this node learns of other nodes. Its members count as nodes of the cluster. */
     Optional<UUID> metadataGroup();
 

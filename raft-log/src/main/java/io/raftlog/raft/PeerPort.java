@@ -5,8 +5,10 @@ import com.google.protobuf.Parser;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 
 /**
  * Carries the traffic on the Raft port other than Raft's own messages: heartbeats, pre-votes, seeds and queries. This
@@ -23,18 +25,28 @@ public interface PeerPort {
      * @param requests parses the messages of the node that calls or opens the stream
      * @param responses parses the messages of the node that serves the method
      * @param membersOnly whether the serving node refuses callers that it does not know as nodes of the cluster
+     * @param sender returns the node that a call's request names as its sender. The call is refused if that is not the
+     *     caller
      */
     record Method<Q extends Message, R extends Message>(
-            String name, Parser<Q> requests, Parser<R> responses, boolean membersOnly) {
+            String name,
+            Parser<Q> requests,
+            Parser<R> responses,
+            boolean membersOnly,
+            Optional<ToIntFunction<Q>> sender) {
         /** A method that only the nodes of the cluster may use. */
         public Method(String name, Parser<Q> requests, Parser<R> responses) {
-            this(name, requests, responses, true);
+            this(name, requests, responses, true, Optional.empty());
         }
 
         /** A method that any node with the cluster's id may use. */
         public static <Q extends Message, R extends Message> Method<Q, R> forAnyNode(
                 String name, Parser<Q> requests, Parser<R> responses) {
-            return new Method<>(name, requests, responses, false);
+            return new Method<>(name, requests, responses, false, Optional.empty());
+        }
+
+        public Method<Q, R> sentBy(ToIntFunction<Q> sender) {
+            return new Method<>(name, requests, responses, membersOnly, Optional.of(sender));
         }
     }
 

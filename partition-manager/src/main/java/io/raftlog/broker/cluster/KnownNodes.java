@@ -3,6 +3,7 @@ package io.raftlog.broker.cluster;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.PeerSecurity;
 import io.raftlog.raft.RaftMember;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +21,8 @@ public record KnownNodes(
         UUID metadataGroupId,
         List<RaftMember> founders,
         Supplier<MetadataImage> images,
-        Generation fence)
+        Generation fence,
+        PeerSecurity security)
         implements ClusterNodes {
     @Override
     public boolean contains(int nodeId) {
@@ -28,6 +30,11 @@ public record KnownNodes(
         return image.nodes().containsKey(nodeId)
                 || (!image.membership().removed().containsKey(nodeId)
                         && founders.stream().anyMatch(founder -> founder.nodeId() == nodeId));
+    }
+
+    @Override
+    public boolean wasRemoved(int nodeId) {
+        return images.get().membership().removed().containsKey(nodeId);
     }
 
     @Override

@@ -23,7 +23,7 @@ final class AddressSettings {
     private static final NodeAddress DEFAULT_RAFT_ADDRESS = new NodeAddress("127.0.0.1", 9501);
 
     private static final String WILDCARD = "0.0.0.0";
-    private static final Set<String> WILDCARDS = Set.of(WILDCARD, "::", "0:0:0:0:0:0:0:0");
+    static final Set<String> WILDCARDS = Set.of(WILDCARD, "::", "0:0:0:0:0:0:0:0");
     private static final Pattern NUMERIC = Pattern.compile("[0-9]+(\\.[0-9]+){3}|.*:.*");
 
     private final Map<String, ConfigSource.Setting> settings;

@@ -162,7 +162,7 @@ public final class ConfigKeys {
                     ConfigRules.fixedListenAddressOrNone(),
                     HIGH,
                     "Address on which this node serves the other nodes. No other host should be able to reach it:"
-                            + " callers are not authenticated. Empty: this node's address in cluster.nodes, or its"
+                            + " in the security mode open, callers are not authenticated. Empty: this node's address in cluster.nodes, or its"
                             + " port on every interface if that address is a host name.")
             .define(
                     RAFT_ADVERTISED,
@@ -481,6 +481,10 @@ public final class ConfigKeys {
                     LOW,
                     "Maximum bytes per second of replica files that this node sends to all other nodes combined. A"
                             + " lower value leaves more disk and network bandwidth for clients."));
+
+    static {
+        TlsSettings.addTo(DEFINITIONS);
+    }
 
     private ConfigKeys() {}
 

@@ -2,8 +2,10 @@ package io.raftlog.broker.config;
 
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -74,6 +76,18 @@ final class ConfigRules {
         return rule(
                 "host:port,name://host:port,..",
                 value -> ListenerList.parse(value).values().forEach(NodeAddress::requireDialable));
+    }
+
+    static ConfigDef.Validator hosts() {
+        return rule(
+                "host,host,..", value -> split(value).forEach(host -> new NodeAddress(host, 0).requireDialableHost()));
+    }
+
+    /** Returns the entries of a list that is separated by commas. */
+    static List<String> split(String list) {
+        return list.isBlank()
+                ? List.of()
+                : Stream.of(list.split(",", -1)).map(String::strip).toList();
     }
 
     static ConfigDef.Validator replicationFactor() {

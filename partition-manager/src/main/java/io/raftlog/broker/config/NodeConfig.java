@@ -13,11 +13,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,7 @@ public record NodeConfig(
         Addresses addresses,
         Optional<KafkaListenerConfig> kafka,
         Optional<NodeAddress> http,
+        TlsSettings tls,
         List<RaftMember> foundingNodes,
         TopicDefaults topicDefaults,
         Storage storage,
@@ -132,6 +135,37 @@ public record NodeConfig(
                 .toList();
     }
 
+    /** Returns an address on which other machines can reach this node; empty if it listens only on loopback. */
+    public Optional<NodeAddress> exposedAddress() {
+        return Stream.concat(clientAddresses(), Stream.of(addresses.raftListen()))
+                .filter(address -> !address.isLoopback())
+                .findFirst();
+    }
+
+    /** Returns the host names and IP addresses under which clients may reach this node. */
+    public Set<String> hosts() {
+        Stream<NodeAddress> advertised = Stream.concat(
+                listeners().flatMap(listener -> listener.advertised().stream()), Stream.of(addresses.raftAdvertised()));
+        return Stream.of(
+                        Stream.concat(advertised, clientAddresses()).map(NodeAddress::host),
+                        tls.extraHosts().stream(),
+                        Stream.of("localhost", "127.0.0.1", "::1"))
+                .flatMap(hosts -> hosts)
+                .filter(host -> !AddressSettings.WILDCARDS.contains(host))
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    /** The bind addresses of all ports except the Raft port. */
+    private Stream<NodeAddress> clientAddresses() {
+        return Stream.concat(listeners().map(Listener::listen), http.stream());
+    }
+
+    private Stream<Listener> listeners() {
+        return Stream.concat(
+                Stream.of(new Listener(Listener.DEFAULT, addresses.listen(), addresses.advertised())),
+                kafka.stream().flatMap(ports -> ports.listeners().stream()));
+    }
+
     /** Returns the definitions of all configuration keys except the internal ones. */
     public static ConfigDef definitions() {
         ConfigDef shown = new ConfigDef();
@@ -204,6 +238,7 @@ public record NodeConfig(
                     addresses.addresses(),
                     kafka(addresses),
                     addresses.address(ConfigKeys.HTTP_LISTEN),
+                    TlsSettings.parse(settings),
                     founding,
                     new TopicDefaults(
                             number(ConfigKeys.DEFAULT_PARTITIONS), number(ConfigKeys.DEFAULT_REPLICATION_FACTOR)),

@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * new-replicas       the replicas of new partitions that were opened, see {@link NewReplicas}
  * generation         exists after a recovery from a lost majority, see {@link Generation}
  * fenced             exists if the cluster was recovered without this node
+ * security-mode      the security mode in which the node starts; exists if that ever was other than open
  * raft/              the Raft logs
  * metadata/          the latest snapshot of the metadata
  * partitions/UUID/   the log of a partition and its checkpoint; with a suffix: a copy that will replace it
@@ -52,6 +53,7 @@ import org.jspecify.annotations.Nullable;
 public final class DataDirectory implements AutoCloseable {
     private static final String FOUNDED = "founded";
     private static final String JOINED = "joined";
+    private static final String METADATA = "metadata";
     private static final String ABANDONED = "abandoned";
 
     private final Path root;
@@ -115,7 +117,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public Path metadata() {
-        return root.resolve("metadata");
+        return root.resolve(METADATA);
     }
 
     public NewReplicas newReplicas() {
@@ -153,13 +155,22 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Whether the {@code metadata} directory contains a snapshot or any other file. */
     public boolean hasMetadata() {
-        String[] files = metadata().toFile().list();
+        return hasMetadata(root);
+    }
+
+    private static boolean hasMetadata(Path root) {
+        String[] files = root.resolve(METADATA).toFile().list();
         return files != null && files.length > 0;
     }
 
     /** Whether this node has ever opened the metadata group, which a node opens before any other Raft group. */
     public boolean hasData() {
-        return hasFounded() || hasJoined() || hasMetadata();
+        return hasData(root);
+    }
+
+    /** Like {@link #hasData()}, for a directory that is not open and need not exist. */
+    public static boolean hasData(Path root) {
+        return Files.exists(root.resolve(FOUNDED)) || Files.exists(root.resolve(JOINED)) || hasMetadata(root);
     }
 
     /** Deletes the contents of the {@code metadata} directory. The metadata group must be closed. */

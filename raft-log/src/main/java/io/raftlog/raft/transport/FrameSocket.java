@@ -4,15 +4,15 @@ import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A TCP connection between two nodes that carries frames. A failed write closes the connection.
+ * A TCP connection between two nodes that carries frames, opened by {@link PeerTls}. A failed write closes the connection.
  *
  * <p>One thread reads. Any thread may write or close.
  */
@@ -28,40 +28,33 @@ final class FrameSocket implements Closeable {
     private static final Frame.Memory HANDSHAKE = FrameSocket::checkHandshakeSize;
 
     private final Socket socket;
+    private final OptionalInt certifiedNode;
     private final DataInputStream in;
     private final FrameWriter writer;
     private final @Nullable ConnectionBudget budget;
     private volatile @Nullable IOException writeFailure;
 
-    FrameSocket(Socket socket) throws IOException {
-        this(socket, null);
-    }
-
-    /** @param budget null for a connection that this node has opened, which reads one reply at a time */
-    FrameSocket(Socket socket, @Nullable ConnectionBudget budget) throws IOException {
+    /**
+     * @param socket the TCP connection. Only this socket is ever closed, because {@code SSLSocket.close()} waits for a
+     *     blocked write
+     * @param stream the TLS socket that is layered over {@code socket}, or {@code socket} itself
+     * @param budget null for a connection that this node has opened, which reads one reply at a time
+     */
+    FrameSocket(Socket socket, Socket stream, OptionalInt certifiedNode, @Nullable ConnectionBudget budget)
+            throws IOException {
         this.budget = budget;
-        socket.setTcpNoDelay(true);
+        this.certifiedNode = certifiedNode;
         this.socket = socket;
-        this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES));
-        this.writer = new FrameWriter(socket.getOutputStream(), failure -> {
+        this.in = new DataInputStream(new BufferedInputStream(stream.getInputStream(), BUFFER_BYTES));
+        this.writer = new FrameWriter(stream.getOutputStream(), failure -> {
             writeFailure = failure;
             close();
         });
     }
 
-    /** Connects and sends the {@link Preamble}. Blocks for at most a second after the name is resolved. */
-    static FrameSocket connect(InetSocketAddress address) throws IOException {
-        var socket = new Socket();
-        try {
-            // Resolve the host name for each connection, because its address may have changed.
-            socket.connect(new InetSocketAddress(address.getHostString(), address.getPort()), CONNECT_TIMEOUT_MS);
-            var connection = new FrameSocket(socket);
-            Preamble.write(socket.getOutputStream());
-            return connection;
-        } catch (IOException | RuntimeException e) {
-            socket.close();
-            throw e;
-        }
+    /** Returns the node that the other end's certificate names; empty if the connection is plain. */
+    OptionalInt certifiedNode() {
+        return certifiedNode;
     }
 
     /** @param timeout zero for no timeout */
@@ -115,6 +108,10 @@ final class FrameSocket implements Closeable {
 
     @Override
     public void close() {
+        close(socket);
+    }
+
+    static void close(Socket socket) {
         try {
             socket.close();
         } catch (IOException e) {

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * The identity that each end of a connection claims in the {@link FrameKind#IDENTIFY} call. It is not authenticated.
+ * The identity that each end of a connection claims in the {@link FrameKind#IDENTIFY} call. With TLS, {@link PeerAdmission} compares it with the certificate.
  *
  * <pre>
  * int  node id

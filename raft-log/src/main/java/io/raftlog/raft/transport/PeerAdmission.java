@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which nodes this node talks to, by the {@link Handshake} of each connection.
+ * Decides which nodes this node talks to, by the {@link Handshake} and the certificate of each connection.
  *
  * <p>Thread-safe.
  */
@@ -22,6 +22,7 @@ final class PeerAdmission {
 
     private final ClusterNodes nodes;
     private final RaftServer server;
+    private final PeerTls tls;
 
     /** Refusals are logged at INFO level, because they are normal while a node joins. */
     private final ThrottledLog refusals = new ThrottledLog(LOG::info);
@@ -29,6 +30,11 @@ final class PeerAdmission {
     PeerAdmission(ClusterNodes nodes, RaftServer server) {
         this.nodes = nodes;
         this.server = server;
+        this.tls = new PeerTls(nodes.clusterId(), nodes.security());
+    }
+
+    PeerTls tls() {
+        return tls;
     }
 
     Handshake own() {
@@ -45,13 +51,17 @@ final class PeerAdmission {
      *
      * @param expected the peer id of the node
      */
-    void checkReply(String expected, ByteString reply) throws IOException {
+    void checkReply(String expected, FrameSocket socket, ByteString reply) throws IOException {
         Handshake found = Handshake.read(reply);
         if (!found.clusterId().equals(nodes.clusterId())) {
             throw new IOException("the address belongs to cluster " + found.clusterId());
         }
         if (PeerIds.parse(ByteString.copyFromUtf8(expected)) != found.nodeId()) {
             throw new IOException("the address belongs to node n" + found.nodeId());
+        }
+        Optional<String> unproven = unproven(found, socket);
+        if (unproven.isPresent()) {
+            throw new IOException(unproven.get());
         }
         nodes.reached(found.nodeId(), found.generation());
         Optional<String> fenced = nodes.refusal(found.nodeId(), found.generation());
@@ -62,7 +72,7 @@ final class PeerAdmission {
 
     /**
      * Exchanges the handshakes of an incoming connection, and returns the caller's. A caller that is refused still gets
-     * this node's handshake, so that it can work out why it was refused.
+     * this node's handshake, so that it can work out why it was refused. A caller without the right certificate gets only the reason.
      *
      * @throws IOException if the connection must be closed
      */
@@ -74,21 +84,50 @@ final class PeerAdmission {
             throw new IOException("the connection began with " + first.kind() + " instead of a handshake");
         }
         Handshake caller = Handshake.read(first.bytes());
+        Optional<String> unproven = unproven(caller, socket);
+        if (unproven.isPresent()) {
+            socket.write(Frame.ofText(FrameKind.FAILED, first.call(), unproven.get()));
+            throw refuse(caller, unproven.get());
+        }
         socket.write(new Frame(FrameKind.REPLY, first.call(), own().toPayload()));
         if (!caller.clusterId().equals(nodes.clusterId())) {
             throw refuse(caller, "it belongs to cluster " + caller.clusterId());
         }
-        requireUnfenced(caller, socket);
+        requireAdmitted(caller, socket);
         return caller;
     }
 
-    /** Closes the connection if the caller is fenced, so that the caller has to repeat the handshake. */
-    void requireUnfenced(Handshake caller, FrameSocket socket) throws IOException {
-        Optional<String> fenced = nodes.refusal(caller.nodeId(), caller.generation());
-        if (fenced.isPresent()) {
-            socket.close();
-            throw refuse(caller, fenced.get());
+    /** Returns why the connection does not prove the identity that its other end claims; empty if it need not. */
+    private Optional<String> unproven(Handshake claimed, FrameSocket socket) {
+        if (tls.forbids(socket)) {
+            return Optional.of(
+                    "it speaks no TLS, and the cluster is secured; set security.file on node " + claimed.nodeId());
         }
+        int certified = socket.certifiedNode().orElse(claimed.nodeId());
+        return certified == claimed.nodeId()
+                ? Optional.empty()
+                : Optional.of(
+                        "it claims to be node " + claimed.nodeId() + " with the certificate of node " + certified);
+    }
+
+    /**
+     * Closes the connection if the caller has been fenced, or the cluster secured, since the handshake. The caller then
+     * has to repeat the handshake.
+     */
+    void requireAdmitted(Handshake caller, FrameSocket socket) throws IOException {
+        Optional<String> refusal = unproven(caller, socket);
+        if (refusal.isEmpty()) {
+            refusal = nodes.refusal(caller.nodeId(), caller.generation());
+        }
+        if (refusal.isPresent()) {
+            socket.close();
+            throw refuse(caller, refusal.get());
+        }
+    }
+
+    /** Whether the caller was removed from the cluster, and has also left the metadata group. */
+    boolean isRemoved(Handshake caller) {
+        return nodes.wasRemoved(caller.nodeId()) && !isMember(caller.nodeId());
     }
 
     /** Throws if the caller claims this node's id. A node connects to itself only to check its address. */

@@ -86,7 +86,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         return new PeerListener.Calls() {
             @Override
             public CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) throws IOException {
-                admission.requireUnfenced(caller, connection);
+                admission.requireAdmitted(caller, connection);
                 try {
                     CompletableFuture<Frame.Payload> reply = PeerCalls.this.handle(caller, kind, payload);
                     // Writing a reply blocks if the caller does not read. That must not stall a method's handler or the
@@ -107,7 +107,7 @@ final class PeerCalls implements PeerListener.Handshakes {
 
             @Override
             public void serveStream(ByteString method, FrameSocket socket) throws IOException {
-                admission.requireUnfenced(caller, connection);
+                admission.requireAdmitted(caller, connection);
                 methods.serveStream(caller, method, socket);
             }
         };

@@ -32,9 +32,9 @@ final class PeerConnection {
         this.socket = socket;
     }
 
-    /** Opens a connection with {@link FrameSocket#connect} and starts its reader thread. */
-    static PeerConnection to(InetSocketAddress address, String name) throws IOException {
-        var connection = new PeerConnection(name, FrameSocket.connect(address));
+    /** Opens a connection with {@link PeerTls#connect} and starts its reader thread. */
+    static PeerConnection to(InetSocketAddress address, String name, PeerTls tls) throws IOException {
+        var connection = new PeerConnection(name, tls.connect(address));
         DaemonThreads.start("raft-replies-" + name, connection::read);
         return connection;
     }
@@ -51,7 +51,7 @@ final class PeerConnection {
     void identify(PeerAdmission admission) throws IOException {
         try {
             var reply = call(FrameKind.IDENTIFY, admission.own().toPayload());
-            admission.checkReply(name, PeerTransport.await(reply, FrameSocket.CONNECT_TIMEOUT_MS));
+            admission.checkReply(name, socket, PeerTransport.await(reply, FrameSocket.CONNECT_TIMEOUT_MS));
         } catch (IOException e) {
             close(e);
             throw e;

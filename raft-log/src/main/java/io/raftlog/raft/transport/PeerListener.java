@@ -7,7 +7,6 @@ import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
 import java.io.Closeable;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
@@ -66,8 +65,8 @@ final class PeerListener implements Closeable {
     private static final FrameWriter UNIDENTIFIED = new FrameWriter(OutputStream.nullOutputStream(), failure -> {});
     private static final Logger LOG = LoggerFactory.getLogger(PeerListener.class);
     private static final int BACKLOG = 128;
-    /** A connection is closed if its preamble does not arrive within this timeout. */
-    private static final int PREAMBLE_TIMEOUT_MS = 5_000;
+    /** The limit on all handshakes of a connection. Read timeouts alone would not stop a caller that sends slowly. */
+    private static final Duration HANDSHAKES_TIMEOUT = Duration.ofSeconds(15);
 
     /**
      * The timeout of each read and write of a stream. It is long because a receiver may pause reading while it writes
@@ -95,10 +94,14 @@ final class PeerListener implements Closeable {
     private static final int ABANDONED_AFTER_TIMEOUTS = 10;
 
     private final ServerSocket listener;
+    private final PeerTls tls;
     private final Handshakes handshakes;
     private final NodeBudgets budgets;
     /** The writer of each connection; {@link #UNIDENTIFIED} until its handshake is complete. */
     private final Map<Socket, FrameWriter> connections = new ConcurrentHashMap<>();
+
+    /** The connections whose handshakes are not complete, and the time of their start in nanoseconds. */
+    private final Map<Socket, Long> unidentified = new ConcurrentHashMap<>();
 
     /** The connections that carry a stream instead of calls. */
     private final Set<Socket> streams = ConcurrentHashMap.newKeySet();
@@ -109,13 +112,15 @@ final class PeerListener implements Closeable {
     private volatile boolean closed;
     private @Nullable Thread acceptor;
 
-    private PeerListener(ServerSocket listener, Handshakes handshakes, NodeBudgets budgets) {
+    private PeerListener(ServerSocket listener, PeerTls tls, Handshakes handshakes, NodeBudgets budgets) {
         this.budgets = budgets;
         this.listener = listener;
+        this.tls = tls;
         this.handshakes = handshakes;
     }
 
-    static PeerListener open(InetSocketAddress address, Handshakes handshakes, NodeBudgets budgets) throws IOException {
+    static PeerListener open(InetSocketAddress address, PeerTls tls, Handshakes handshakes, NodeBudgets budgets)
+            throws IOException {
         var listener = new ServerSocket();
         try {
             listener.setReuseAddress(true);
@@ -124,7 +129,7 @@ final class PeerListener implements Closeable {
             listener.close();
             throw new IOException("cannot listen on " + address + ": " + e.getMessage(), e);
         }
-        var peers = new PeerListener(listener, handshakes, budgets);
+        var peers = new PeerListener(listener, tls, handshakes, budgets);
         peers.acceptor = DaemonThreads.start("raft-accept-" + address.getPort(), peers::accept);
         return peers;
     }
@@ -144,7 +149,7 @@ final class PeerListener implements Closeable {
             }
             try {
                 Socket socket = listener.accept();
-                Runnable close = () -> closeQuietly(socket);
+                Runnable close = () -> FrameSocket.close(socket);
                 Optional<Slot> slot = slots.admit(socket.getInetAddress(), close);
                 if (slot.isEmpty()) {
                     socket.close();
@@ -154,7 +159,7 @@ final class PeerListener implements Closeable {
                 var budget = new ConnectionBudget(slot.get(), budgets.peerFrames(), close);
                 DaemonThreads.start("raft-calls-" + socket.getPort(), () -> serve(socket, budget));
                 if (closed) {
-                    closeQuietly(socket);
+                    FrameSocket.close(socket);
                 }
             } catch (IOException e) {
                 if (!closed) {
@@ -168,11 +173,10 @@ final class PeerListener implements Closeable {
 
     private void serve(Socket socket, ConnectionBudget budget) {
         try (socket) {
-            socket.setSoTimeout(PREAMBLE_TIMEOUT_MS);
-            Preamble.check(new DataInputStream(socket.getInputStream()));
-            socket.setSoTimeout(0);
-            var frames = new FrameSocket(socket, budget);
+            unidentified.put(socket, System.nanoTime());
+            FrameSocket frames = tls.accept(socket, budget);
             Calls calls = handshakes.accept(frames);
+            unidentified.remove(socket);
             FrameWriter replies = frames.writer();
             connections.put(socket, replies);
             while (!closed && !socket.isClosed()) {
@@ -204,6 +208,7 @@ final class PeerListener implements Closeable {
             LOG.error("closing the connection from {} after an error", socket.getRemoteSocketAddress(), e);
         } finally {
             connections.remove(socket);
+            unidentified.remove(socket);
             streams.remove(socket);
             budget.release();
         }
@@ -254,8 +259,8 @@ final class PeerListener implements Closeable {
     }
 
     /**
-     * Closes connections whose peer has stopped reading, because writing to them blocks shared threads. Also releases
-     * the memory of abandoned calls.
+     * Closes connections whose peer has stopped reading, because writing to them blocks shared threads. Also ends
+     * slow handshakes, and releases the memory of abandoned calls.
      */
     void closeStuckFor(long nanos) {
         unanswered.forEach((memory, startNanos) -> {
@@ -264,12 +269,17 @@ final class PeerListener implements Closeable {
                 memory.release();
             }
         });
+        unidentified.forEach((socket, startNanos) -> {
+            if (System.nanoTime() - startNanos > HANDSHAKES_TIMEOUT.toNanos()) {
+                FrameSocket.close(socket);
+            }
+        });
         connections.forEach((socket, replies) -> {
             if (replies.busyNanos() > (streams.contains(socket) ? STREAM_TIMEOUT.toNanos() : nanos)) {
                 LOG.debug(
                         "closing the connection from {}: it does not read its replies",
                         socket.getRemoteSocketAddress());
-                closeQuietly(socket);
+                FrameSocket.close(socket);
             }
         });
     }
@@ -280,7 +290,7 @@ final class PeerListener implements Closeable {
         closed = true;
         listener.close();
         joinAcceptor();
-        connections.keySet().forEach(PeerListener::closeQuietly);
+        connections.keySet().forEach(FrameSocket::close);
     }
 
     /**
@@ -295,14 +305,6 @@ final class PeerListener implements Closeable {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-        }
-    }
-
-    private static void closeQuietly(Socket socket) {
-        try {
-            socket.close();
-        } catch (IOException e) {
-            LOG.debug("closing a connection", e);
         }
     }
 }

@@ -14,7 +14,6 @@ import io.raftlog.raft.RemoteFailureException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -134,7 +133,7 @@ final class PeerMethods implements PeerPort {
         }
         Calls<?, ?> served = handlerOf(calls, payload.substring(1, nameEnd));
         admit(caller, served.method());
-        return handle(served, payload.substring(nameEnd)).whenComplete((response, failure) -> {
+        return handle(caller, served, payload.substring(nameEnd)).whenComplete((response, failure) -> {
             if (failure != null) {
                 failures.log("the call " + served.method().name() + " of node " + caller.nodeId() + " failed: "
                         + Futures.cause(failure));
@@ -142,12 +141,13 @@ final class PeerMethods implements PeerPort {
         });
     }
 
-    private CompletableFuture<Frame.Payload> handle(Calls<?, ?> served, ByteString request) throws IOException {
+    private CompletableFuture<Frame.Payload> handle(Handshake caller, Calls<?, ?> served, ByteString request)
+            throws IOException {
         if (request.size() <= SMALL_REQUEST_BYTES) {
-            return served.handle(request);
+            return served.handle(caller, request);
         }
         synchronized (largeRequestLock) {
-            return served.handle(request);
+            return served.handle(caller, request);
         }
     }
 
@@ -161,11 +161,11 @@ final class PeerMethods implements PeerPort {
     public <Q extends Message, R extends Message> Stream<Q, R> open(
             int nodeId, Method<Q, R> method, Duration readTimeout) throws IOException {
         RaftPeerId node = PeerIds.of(nodeId);
-        FrameSocket socket = FrameSocket.connect(peers.addressOf(node));
+        FrameSocket socket = admission.tls().connect(peers.addressOf(node));
         try {
             socket.setReadTimeout(readTimeout);
             socket.write(new Frame(FrameKind.IDENTIFY, 0, admission.own().toPayload()));
-            admission.checkReply(node.toString(), read(socket, FrameKind.REPLY, node.toString()));
+            admission.checkReply(node.toString(), socket, read(socket, FrameKind.REPLY, node.toString()));
             socket.write(Frame.ofText(FrameKind.STREAM, 0, method.name()));
             read(socket, FrameKind.REPLY, node.toString());
             return new SocketStream<>(socket, method.responses(), Frame.MAX_PAYLOAD_BYTES, node.toString());
@@ -178,11 +178,11 @@ final class PeerMethods implements PeerPort {
     @Override
     public <Q extends Message, R extends Message> Registration serveStreams(
             Method<Q, R> method, StreamHandler<Q, R> handler) {
-        var served = new Streams<>(method, handler, ConcurrentHashMap.newKeySet());
+        var served = new Streams<>(method, handler, new ConcurrentHashMap<>());
         streams.put(method.name(), served);
         return () -> {
             streams.remove(method.name());
-            served.open().forEach(FrameSocket::close);
+            served.open().keySet().forEach(FrameSocket::close);
         };
     }
 
@@ -191,7 +191,7 @@ final class PeerMethods implements PeerPort {
         Streams<?, ?> served = handlerOf(streams, name);
         admission.requireOther(caller);
         admit(caller, served.method());
-        served.open().add(socket);
+        served.open().put(socket, caller);
         try {
             // Check again that the method is registered. A concurrent unregistration may not have seen this socket, and
             // would leave it open.
@@ -200,6 +200,17 @@ final class PeerMethods implements PeerPort {
             served.serve(socket);
         } finally {
             served.open().remove(socket);
+        }
+    }
+
+    /** Ends the streams of nodes that were removed since they opened them. Calls are checked one by one. */
+    void closeStreamsOfRemovedNodes() {
+        for (Streams<?, ?> served : streams.values()) {
+            served.open().forEach((socket, caller) -> {
+                if (served.method().membersOnly() && admission.isRemoved(caller)) {
+                    socket.close();
+                }
+            });
         }
     }
 
@@ -213,7 +224,7 @@ final class PeerMethods implements PeerPort {
 
     private record Calls<Q extends Message, R extends Message>(
             Method<Q, R> method, Function<Q, CompletableFuture<R>> handler, Semaphore pending) {
-        CompletableFuture<Frame.Payload> handle(ByteString bytes) throws IOException {
+        CompletableFuture<Frame.Payload> handle(Handshake caller, ByteString bytes) throws IOException {
             if (bytes.size() > MAX_ENTRIES) {
                 Descriptor type = method.requests().parseFrom(new byte[0]).getDescriptorForType();
                 var in = CodedInputStream.newInstance(bytes.asReadOnlyByteBuffer());
@@ -221,6 +232,11 @@ final class PeerMethods implements PeerPort {
                         "the number of list entries", MessageEntries.count(in, type, MAX_ENTRIES), 0, MAX_ENTRIES);
             }
             Q request = parse(method.requests(), bytes, MAX_REQUEST_BYTES);
+            if (method.sender()
+                    .filter(sender -> sender.applyAsInt(request) != caller.nodeId())
+                    .isPresent()) {
+                throw new InvalidMessageException("the request names another sender than node " + caller.nodeId());
+            }
             if (!pending.tryAcquire()) {
                 throw new IOException("overloaded: " + MAX_PENDING_CALLS + " calls of this method are pending");
             }
@@ -232,9 +248,9 @@ final class PeerMethods implements PeerPort {
         }
     }
 
-    /** The handler of a method and the streams that it is serving. */
+    /** The handler of a method and the streams that it is serving, each with its caller. */
     private record Streams<Q extends Message, R extends Message>(
-            Method<Q, R> method, StreamHandler<Q, R> handler, Set<FrameSocket> open) {
+            Method<Q, R> method, StreamHandler<Q, R> handler, Map<FrameSocket, Handshake> open) {
         void serve(FrameSocket socket) throws IOException {
             handler.serve(new SocketStream<>(socket, method.requests(), MAX_REQUEST_BYTES, "the caller"));
         }

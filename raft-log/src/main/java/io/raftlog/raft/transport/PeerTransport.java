@@ -100,6 +100,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final Duration heartbeatInterval;
     private final PeerCalls calls;
     private final DurableVotes votes;
+    private final PeerTls tls;
     private final Peers peers;
     private final PeerMethods methods;
     private final ThrottledLog invalidReplies = new ThrottledLog(LOG::warn);
@@ -123,6 +124,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.heartbeatInterval = settings.heartbeatInterval();
         this.votes = settings.votes();
         var admission = new PeerAdmission(settings.nodes(), server);
+        this.tls = admission.tls();
         this.peers = new Peers(settings.routes(), admission);
         this.methods = new PeerMethods(peers, admission);
         var number = new AtomicInteger();
@@ -149,7 +151,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     @Override
     public synchronized void start() throws IOException {
         blockingCalls.prestartAllCoreThreads();
-        listener = PeerListener.open(bind, calls, budgets);
+        listener = PeerListener.open(bind, tls, calls, budgets);
         long period = Math.max(1, timeout.toMillis() / 4);
         timeoutExecutor.scheduleWithFixedDelay(this::closeStuck, period, period, TimeUnit.MILLISECONDS);
         long interval = heartbeatInterval.toMillis();
@@ -158,6 +160,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     private void closeStuck() {
         peers.closeUnresponsive(timeout);
+        tls.closeForbidden();
+        methods.closeStreamsOfRemovedNodes();
         PeerListener listening = listener;
         if (listening != null) {
             listening.closeStuckFor(timeout.toNanos());

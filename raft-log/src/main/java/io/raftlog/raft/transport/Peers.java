@@ -117,7 +117,7 @@ final class Peers {
      */
     private boolean responds(RaftPeerId id, InetSocketAddress address) {
         try {
-            PeerConnection probe = PeerConnection.to(address, id.toString());
+            PeerConnection probe = PeerConnection.to(address, id.toString(), admission.tls());
             probe.identify(admission);
             probe.close(new IOException("the probe is done"));
             return true;
@@ -243,7 +243,7 @@ final class Peers {
 
         private void connect(CompletableFuture<PeerConnection> result) {
             try {
-                PeerConnection next = PeerConnection.to(address, id.toString());
+                PeerConnection next = PeerConnection.to(address, id.toString(), admission.tls());
                 next.identify(admission);
                 connection = next;
                 if (closed || ended) {

@@ -2,6 +2,7 @@ package io.raftlog.raft.transport;
 
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.PeerSecurity;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.lang.reflect.InvocationHandler;
@@ -48,6 +49,8 @@ final class FakeServer {
     static final ClusterNodes CLUSTER = ClusterNodes.any("test");
 
     /** The handshake of {@link #LEADER}. */
+    static final PeerTls PLAIN = new PeerTls("test", PeerSecurity.NONE);
+
     static final Handshake CALLER = new Handshake("test", 1, 0);
 
     private FakeServer() {}

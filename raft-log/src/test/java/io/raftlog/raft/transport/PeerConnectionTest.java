@@ -140,7 +140,8 @@ class PeerConnectionTest {
                 throw new UncheckedIOException(e);
             }
         });
-        PeerConnection connection = PeerConnection.to((InetSocketAddress) later.getLocalSocketAddress(), "n2");
+        PeerConnection connection =
+                PeerConnection.to((InetSocketAddress) later.getLocalSocketAddress(), "n2", FakeServer.PLAIN);
 
         assertThatThrownBy(() -> get(connection.call(FrameKind.PROBE, number(1))))
                 .hasCauseInstanceOf(RemoteFailureException.class);
@@ -251,13 +252,16 @@ class PeerConnectionTest {
 
     private PeerListener listen(PeerListener.Calls calls) throws IOException {
         var listener = PeerListener.open(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), socket -> calls, NodeBudgets.ofHeap());
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                FakeServer.PLAIN,
+                socket -> calls,
+                NodeBudgets.ofHeap());
         opened.add(listener);
         return listener;
     }
 
     private PeerConnection connect(PeerListener listener) throws IOException {
-        PeerConnection connection = PeerConnection.to(listener.address(), "n2");
+        PeerConnection connection = PeerConnection.to(listener.address(), "n2", FakeServer.PLAIN);
         opened.add(() -> connection.close(new IOException("the test is over")));
         return connection;
     }

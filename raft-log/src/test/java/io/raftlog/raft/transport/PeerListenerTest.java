@@ -80,7 +80,7 @@ class PeerListenerTest {
     @Test
     void aClientThatReadsItsRepliesMayCallWithoutLimit() throws Exception {
         PeerListener listener = listen((kind, payload) -> CompletableFuture.supplyAsync(() -> LARGE, slow));
-        PeerConnection caller = PeerConnection.to(listener.address(), "n2");
+        PeerConnection caller = PeerConnection.to(listener.address(), "n2", FakeServer.PLAIN);
         opened.add(() -> caller.close(new IOException("the test is over")));
 
         List<CompletableFuture<ByteString>> replies = new ArrayList<>();
@@ -117,6 +117,7 @@ class PeerListenerTest {
         var known = new AtomicBoolean(true);
         var listener = PeerListener.open(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                FakeServer.PLAIN,
                 socket -> new PeerListener.Calls() {
                     private final boolean knownNode = known.get();
 
@@ -263,6 +264,7 @@ class PeerListenerTest {
     void aLargeFrameInPlaceOfTheHandshakeClosesTheConnectionUnread() throws Exception {
         var listener = PeerListener.open(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                FakeServer.PLAIN,
                 socket -> {
                     throw new IllegalStateException("has read " + socket.read());
                 },
@@ -281,7 +283,7 @@ class PeerListenerTest {
     }
 
     private PeerConnection node(PeerListener listener) throws IOException {
-        PeerConnection node = PeerConnection.to(listener.address(), "n2");
+        PeerConnection node = PeerConnection.to(listener.address(), "n2", FakeServer.PLAIN);
         opened.add(() -> node.close(new IOException("the test is over")));
         return node;
     }
@@ -300,8 +302,8 @@ class PeerListenerTest {
     }
 
     private PeerListener listen(PeerListener.Calls calls) throws IOException {
-        var listener =
-                PeerListener.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), socket -> calls, budgets);
+        var listener = PeerListener.open(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), FakeServer.PLAIN, socket -> calls, budgets);
         opened.add(listener);
         return listener;
     }

@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
@@ -221,7 +222,7 @@ class PeerMethodsTest {
         Preamble.check(in);
         Frame frame = Frame.readFrom(in);
         if (frame.kind() == FrameKind.IDENTIFY) {
-            new FrameSocket(connection)
+            new FrameSocket(connection, connection, OptionalInt.empty(), null)
                     .write(new Frame(FrameKind.REPLY, frame.call(), new Handshake("test", 2, 0).toPayload()));
             frame = Frame.readFrom(in);
         }

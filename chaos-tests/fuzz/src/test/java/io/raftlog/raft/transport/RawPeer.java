@@ -1,6 +1,7 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.PeerSecurity;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -17,7 +18,7 @@ public final class RawPeer implements Closeable {
     private final FrameSocket socket;
 
     public RawPeer(NodeAddress address) throws IOException {
-        this.socket = FrameSocket.connect(new InetSocketAddress(address.host(), address.port()));
+        this.socket = new PeerTls("", PeerSecurity.NONE).connect(new InetSocketAddress(address.host(), address.port()));
     }
 
     /** Returns the names of all kinds of frames. */

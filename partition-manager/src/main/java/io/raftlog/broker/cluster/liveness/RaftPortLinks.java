@@ -22,8 +22,9 @@ import java.util.function.Function;
  * <p>Thread-safe.
  */
 public final class RaftPortLinks implements PeerLinks {
-    private static final PeerPort.Method<RequestPreVotes, PreVotes> PRE_VOTES =
-            new PeerPort.Method<>("pre-votes", RequestPreVotes.parser(), PreVotes.parser());
+    private static final PeerPort.Method<RequestPreVotes, PreVotes> PRE_VOTES = new PeerPort.Method<>(
+                    "pre-votes", RequestPreVotes.parser(), PreVotes.parser())
+            .sentBy(RequestPreVotes::getCandidateId);
 
     /**
      * How long a stream stays open after its node is suspected. A machine that loses power does not close its

@@ -14,10 +14,12 @@ import io.raftlog.protocol.Refusal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,22 +39,28 @@ public final class Registration {
     private final MetadataGroup group;
     private final LatestMetadata images;
     private final Duration timeout;
+    private final BooleanSupplier startsEnforcing;
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
     private boolean warned;
     private String lastWaitReason = "";
 
-    /** @param replica this node's replica of the metadata group, which the registration opens if necessary */
+    /**
+     * @param replica this node's replica of the metadata group, which the registration opens if necessary
+     * @param startsEnforcing whether the cluster starts in the mode {@code enforce} if no node has registered yet
+     */
     public Registration(
             RegisteredNode node,
             MetadataReplica replica,
             MetadataGroup group,
             LatestMetadata images,
-            Duration timeout) {
+            Duration timeout,
+            BooleanSupplier startsEnforcing) {
         this.node = node;
         this.replica = replica;
         this.group = group;
         this.images = images;
         this.timeout = timeout;
+        this.startsEnforcing = startsEnforcing;
     }
 
     /**
@@ -103,6 +111,9 @@ public final class Registration {
                 return Duration.ZERO;
             }
             raiseNewCluster();
+            if (startsEnforcing.getAsBoolean()) {
+                propose(Commands.startEnforcing(UUID.randomUUID()));
+            }
             MetadataReply reply = propose(Commands.registerNode(node, Format.NEWEST_LEVEL));
             if (reply instanceof MetadataReply.Refused refused) {
                 refused(refused.refusal());

@@ -20,6 +20,7 @@ import io.raftlog.tools.cli.records.ProduceCommand;
 import io.raftlog.tools.cli.reference.ConfigCommand;
 import io.raftlog.tools.cli.reference.ExplainCommand;
 import io.raftlog.tools.cli.reference.VersionCommand;
+import io.raftlog.tools.cli.security.SecurityCommand;
 import io.raftlog.tools.cli.topic.TopicCommand;
 import io.raftlog.tools.cli.transaction.TransactionCommand;
 import java.util.ArrayList;
@@ -66,6 +67,7 @@ final class RaftlogCommand implements Subcommand.Root {
                 ClusterCommand.class,
                 NodeCommand.class,
                 PartitionCommand.class,
+                SecurityCommand.class,
                 BackupCommand.class,
                 RestoreCommand.class,
                 BenchCommand.class));

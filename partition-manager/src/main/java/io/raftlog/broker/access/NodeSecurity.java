@@ -1,0 +1,303 @@
+package io.raftlog.broker.access;
+
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.broker.storage.DataDirectory;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
+import io.raftlog.raft.FailStop;
+import io.raftlog.raft.PeerSecurity;
+import io.raftlog.tls.CertificateIdentity;
+import io.raftlog.tls.NodeKeys;
+import io.raftlog.tls.TlsFileException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's keys, and the security mode that is in force on it. The mode is the cluster's, but the node also keeps it in
+ * its data directory, because its ports open before it has read the metadata. A new node with keys begins in {@code
+ * enforce}.
+ *
+ * <p>Thread-safe.
+ */
+public final class NodeSecurity implements PeerSecurity {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration EXPIRY_WARNING = Duration.ofDays(14);
+    private static final String KEYS_HINT =
+            "run raftlog security init once, copy cluster.pem to each node, and set security.file to it";
+
+    private final NodeConfig config;
+    private final InstantSource clock;
+    private final Optional<NodeKeys> keys;
+    private final ModeFile file;
+    private final List<Consumer<SecurityMode>> listeners = new CopyOnWriteArrayList<>();
+
+    private volatile ModeFile.Content inForce;
+
+    private volatile boolean clusterAcceptsPlain;
+    private volatile @Nullable TlsFileException badFile;
+
+    private NodeSecurity(
+            NodeConfig config, InstantSource clock, Optional<NodeKeys> keys, ModeFile file, ModeFile.Content inForce) {
+        this.config = config;
+        this.clock = clock;
+        this.keys = keys;
+        this.file = file;
+        this.inForce = inForce;
+    }
+
+    /**
+     * Reads the node's keys and its last mode. Writes nothing.
+     *
+     * @param clock the machine's time, by which TLS checks certificates
+     * @throws NodeStartException if the keys cannot be used, or if the node must not start without keys
+     */
+    public static NodeSecurity load(NodeConfig config, InstantSource clock) throws NodeStartException {
+        Optional<NodeKeys> keys = readKeys(config, clock.instant());
+        var file = new ModeFile(config.dataDirectory());
+        return new NodeSecurity(config, clock, keys, file, modeAtStart(config, keys.isPresent(), file));
+    }
+
+    private static Optional<NodeKeys> readKeys(NodeConfig config, Instant now) throws NodeStartException {
+        if (config.tls().files().isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            var node = new CertificateIdentity.Node(config.clusterId(), config.nodeId());
+            return Optional.of(new NodeKeys(config.tls().files().get(), node, config.hosts(), now));
+        } catch (TlsFileException e) {
+            throw new NodeStartException(ErrorCode.CERTIFICATE_UNUSABLE, String.valueOf(e.getMessage()), e.hint());
+        }
+    }
+
+    private static ModeFile.Content modeAtStart(NodeConfig config, boolean hasKeys, ModeFile file)
+            throws NodeStartException {
+        boolean off = config.tls().off();
+        Optional<ModeFile.Content> stored = read(file).filter(content -> content.isLearnt() || !off);
+        if (stored.isPresent()) {
+            if (!hasKeys && stored.get().mode() != SecurityMode.OPEN) {
+                throw new NodeStartException(
+                        ErrorCode.KEYS_MISSING,
+                        "node " + config.nodeId() + " was secured when it last ran, and now has no keys",
+                        "set security.file to the cluster's file again; if that is lost, " + KEYS_HINT);
+            }
+            return stored.get();
+        }
+        boolean isNew = !DataDirectory.hasData(config.dataDirectory());
+        Optional<NodeAddress> exposed = config.exposedAddress();
+        if (isNew && !off && !hasKeys && exposed.isPresent()) {
+            throw new NodeStartException(
+                    ErrorCode.KEYS_MISSING,
+                    "node " + config.nodeId() + " has no keys, so everybody who reaches " + exposed.get()
+                            + " could read, write and delete everything",
+                    "either " + KEYS_HINT + "; or accept that with security=off");
+        }
+        return new ModeFile.Content(isNew && !off && hasKeys ? SecurityMode.ENFORCE : SecurityMode.OPEN, 0);
+    }
+
+    private static Optional<ModeFile.Content> read(ModeFile file) throws NodeStartException {
+        try {
+            return file.read();
+        } catch (IOException e) {
+            throw new NodeStartException(
+                    ErrorCode.WRONG_DATA_DIRECTORY,
+                    "cannot read the node's security mode: " + e.getMessage(),
+                    "copy " + file.path().getFileName() + " from the data directory of another node",
+                    e);
+        }
+    }
+
+    /**
+     * Records that a new node has begun closed, so that it is still closed if it restarts with data before it has
+     * learnt the cluster's mode. Must be called when the data directory is locked, and before a Raft group is opened.
+     */
+    public void persist() throws NodeStartException {
+        try {
+            if (beginsClosed()) {
+                file.write(inForce);
+            }
+        } catch (IOException e) {
+            throw new NodeStartException(
+                    ErrorCode.STORAGE_FAILED, "cannot write " + file.path() + ": " + e, "check the disk", e);
+        }
+    }
+
+    /** Whether a cluster that this node founds starts in {@code enforce}. */
+    public boolean startsEnforcing() {
+        return beginsClosed() && !clusterAcceptsPlain;
+    }
+
+    /** Whether this node is closed only because it is new. */
+    private boolean beginsClosed() {
+        ModeFile.Content now = inForce;
+        return !now.isLearnt() && now.mode() == SecurityMode.ENFORCE;
+    }
+
+    public SecurityMode mode() {
+        return inForce.mode();
+    }
+
+    /** Calls the listener after each change of {@link #mode}, on the thread that applies it. It must not block. */
+    public void onModeChange(Consumer<SecurityMode> listener) {
+        listeners.add(listener);
+    }
+
+    /**
+     * Takes over the mode of a metadata image, unless the image is older than what this node knows. A node replays the
+     * cluster's history when it starts, and must not open because the cluster once was open.
+     *
+     * @param directoryId identifies this node's data directory. An image without it is older than the directory
+     */
+    public synchronized void follow(MetadataImage image, UUID directoryId, FailStop failStop) {
+        boolean isCurrent = image.node(config.nodeId())
+                        .filter(node -> node.directoryId().equals(directoryId))
+                        .isPresent()
+                && image.version() >= inForce.version();
+        SecurityMode before = inForce.mode();
+        SecurityMode mode = image.access().mode();
+        // An open node needs no file, because a directory with data and without the file starts open.
+        if (!isCurrent || (mode == before && !beginsClosed())) {
+            return;
+        }
+        inForce = new ModeFile.Content(mode, image.version());
+        try {
+            file.write(inForce);
+        } catch (IOException e) {
+            failStop.halt("cannot record the security mode in " + file.path(), e);
+        }
+        if (mode != before) {
+            LOG.info("the security mode of node {} is now {}", config.nodeId(), mode);
+            listeners.forEach(listener -> listener.accept(mode));
+        }
+    }
+
+    public boolean hasKeys() {
+        return keys.isPresent();
+    }
+
+    /** Returns the key manager of the client ports, which follows renewals. The node must {@link #hasKeys have keys}. */
+    public X509ExtendedKeyManager keyManager() {
+        return keys.orElseThrow().serverKeyManager();
+    }
+
+    /** Returns the trust manager for the certificates of clients. The node must {@link #hasKeys have keys}. */
+    public X509ExtendedTrustManager trustManager() {
+        return keys.orElseThrow().clientTrustManager();
+    }
+
+    /** Whether any CA certifies users. Otherwise a port should not ask clients for a certificate. */
+    public boolean acceptsClientCertificates() {
+        return keys.filter(NodeKeys::acceptsClientCertificates).isPresent();
+    }
+
+    /** See {@link NodeKeys#identifyClient}. The node must {@link #hasKeys have keys}. */
+    public CertificateIdentity identify(List<X509Certificate> chain) {
+        return keys.orElseThrow().identifyClient(chain);
+    }
+
+    /** See {@link NodeKeys#expiries}. Empty without keys. */
+    public Map<Path, Instant> expiries() {
+        return keys.map(NodeKeys::expiries).orElse(Map.of());
+    }
+
+    @Override
+    public Optional<NodeKeys> keys() {
+        return keys;
+    }
+
+    @Override
+    public boolean requiresTls() {
+        return mode() != SecurityMode.OPEN && !(clusterAcceptsPlain && beginsClosed());
+    }
+
+    @Override
+    public void peerAcceptsPlain() {
+        clusterAcceptsPlain = true;
+    }
+
+    /** Reloads the files with keys, and returns the delay until the next call. Only one thread may call it. */
+    public Duration refresh() {
+        try {
+            if (keys.isPresent() && keys.get().refresh(clock.instant())) {
+                LOG.info("node {} has replaced its certificates", config.nodeId());
+            }
+            badFile = null;
+        } catch (TlsFileException e) {
+            badFile = e;
+        }
+        return REFRESH_INTERVAL;
+    }
+
+    public List<StatusNotice> notices() {
+        List<StatusNotice> notices = new ArrayList<>();
+        TlsFileException bad = badFile;
+        if (bad != null) {
+            notices.add(new StatusNotice(
+                    ErrorCode.CERTIFICATE_UNUSABLE,
+                    "node " + config.nodeId() + " keeps its previous keys, and would not start again: "
+                            + bad.getMessage(),
+                    bad.hint(),
+                    Severity.PROBLEM));
+        }
+        new TreeMap<>(expiries()).forEach((path, expiry) -> expiry(path, expiry).ifPresent(notices::add));
+        notEnforced().ifPresent(notices::add);
+        return notices;
+    }
+
+    private Optional<StatusNotice> expiry(Path path, Instant expiry) {
+        Instant now = clock.instant();
+        if (expiry.isAfter(now.plus(EXPIRY_WARNING))) {
+            return Optional.empty();
+        }
+        boolean expired = expiry.isBefore(now);
+        boolean isAuthority = config.tls().files().orElseThrow().authority().equals(Optional.of(path));
+        return Optional.of(new StatusNotice(
+                ErrorCode.CERTIFICATE_EXPIRING,
+                path.toString(),
+                "the certificate in " + path + " of node " + config.nodeId() + (expired ? " expired" : " expires")
+                        + " at " + expiry,
+                isAuthority ? "replace the CA: raftlog security rotate" : "replace the file; no restart is needed",
+                expired ? Severity.PROBLEM : Severity.WARNING));
+    }
+
+    private Optional<StatusNotice> notEnforced() {
+        SecurityMode mode = mode();
+        if (hasKeys() && mode != SecurityMode.ENFORCE) {
+            return Optional.of(new StatusNotice(
+                    ErrorCode.SECURITY_NOT_ENFORCED,
+                    "node " + config.nodeId() + " has keys, but the cluster still serves callers without a login",
+                    "take the next step: raftlog security " + (mode == SecurityMode.OPEN ? "observe" : "enforce"),
+                    Severity.WARNING));
+        }
+        return config.exposedAddress()
+                .filter(address -> !hasKeys() && !config.tls().off())
+                .map(address -> new StatusNotice(
+                        ErrorCode.SECURITY_NOT_ENFORCED,
+                        "everybody who reaches node " + config.nodeId() + " at " + address
+                                + " can read, write and delete everything",
+                        "either " + KEYS_HINT + "; or accept that with security=off",
+                        Severity.WARNING));
+    }
+}

@@ -1,0 +1,151 @@
+package io.raftlog.broker.config;
+
+import static io.raftlog.broker.config.ConfigSource.broken;
+import static org.apache.kafka.common.config.ConfigDef.Importance.HIGH;
+import static org.apache.kafka.common.config.ConfigDef.Importance.MEDIUM;
+import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
+
+import io.raftlog.tls.TlsFiles;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.config.ConfigDef;
+
+/**
+ * The settings for a node's keys and certificates.
+ *
+ * <p>Immutable.
+ *
+ * @param off whether the operator has allowed a new node to begin open, with {@code security=off}
+ * @param files empty if the node has no keys
+ * @param extraHosts the names that the node's own certificate has besides its addresses
+ */
+public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> extraHosts) {
+    public static final String SECURITY = "security";
+    public static final String SECURITY_FILE = "security.file";
+    private static final String RAFT_CERTIFICATE = "raft.tls.certificate";
+    private static final String RAFT_KEY = "raft.tls.key";
+    private static final String RAFT_CA = "raft.tls.ca";
+    private static final String CERTIFICATE = "tls.certificate";
+    private static final String KEY = "tls.key";
+    private static final String CLIENT_CA = "tls.client.ca";
+    private static final String EXTRA_HOSTS = "tls.extra.hosts";
+
+    /** Adds these settings to the node's other settings. */
+    static void addTo(ConfigDef others) {
+        others.define(
+                        SECURITY,
+                        STRING,
+                        "auto",
+                        ConfigDef.ValidString.in("auto", "off"),
+                        HIGH,
+                        "How a node with a new data directory begins. auto: closed if it has keys; without keys it"
+                                + " starts only on loopback addresses. off: open to everybody who reaches it. Later the"
+                                + " node follows the cluster's security mode, whatever this says.")
+                .define(
+                        SECURITY_FILE,
+                        STRING,
+                        "",
+                        HIGH,
+                        "The file that raftlog security init wrote, the same on all nodes. The node issues and renews"
+                                + " its certificates with it. Like all files with keys, it is read again every 10 s."
+                                + " Empty: no keys, unless raft.tls.certificate is set.")
+                .define(
+                        RAFT_CERTIFICATE,
+                        STRING,
+                        "",
+                        MEDIUM,
+                        "PEM file with this node's certificate for the Raft port, from another CA. It needs the URI"
+                                + " raftlog://CLUSTER_ID/node/NODE_ID as a subject alternative name, and must allow"
+                                + " both server and client authentication. Empty: issued with security.file.")
+                .define(RAFT_KEY, STRING, "", MEDIUM, "PEM file with the unencrypted key of raft.tls.certificate.")
+                .define(
+                        RAFT_CA,
+                        STRING,
+                        "",
+                        MEDIUM,
+                        "PEM file with the CAs that certify nodes, besides the one in security.file.")
+                .define(
+                        CERTIFICATE,
+                        STRING,
+                        "",
+                        MEDIUM,
+                        "PEM file with the certificate chain that this node shows to clients. Empty: issued with"
+                                + " security.file, or else raft.tls.certificate.")
+                .define(KEY, STRING, "", MEDIUM, "PEM file with the unencrypted key of tls.certificate.")
+                .define(
+                        CLIENT_CA,
+                        STRING,
+                        "",
+                        MEDIUM,
+                        "PEM file with the CAs that certify users, besides the one in security.file. The common name"
+                                + " of a certificate is the user. The CAs of the system are never trusted.")
+                .define(
+                        EXTRA_HOSTS,
+                        STRING,
+                        "",
+                        ConfigRules.hosts(),
+                        MEDIUM,
+                        "More host names or IP addresses for the certificate that this node issues, such as that of a"
+                                + " load balancer. It always has localhost and the hosts of the node's addresses.");
+    }
+
+    static TlsSettings parse(Map<String, ConfigSource.Setting> settings) throws NodeStartException {
+        Optional<Path> authority = path(settings, SECURITY_FILE);
+        Optional<TlsFiles.Pair> raft = pair(settings, RAFT_CERTIFICATE, RAFT_KEY);
+        Optional<Path> raftCa = path(settings, RAFT_CA);
+        Optional<TlsFiles.Pair> server = pair(settings, CERTIFICATE, KEY);
+        Optional<Path> clientCa = path(settings, CLIENT_CA);
+        boolean hasKeys = authority.isPresent() || (raft.isPresent() && raftCa.isPresent());
+        for (String key : List.of(RAFT_CERTIFICATE, RAFT_CA, CERTIFICATE, CLIENT_CA)) {
+            if (!hasKeys && !text(settings, key).isEmpty()) {
+                throw broken(
+                        place(settings, key) + key + " is set, but the node lacks keys for the Raft port",
+                        "set " + SECURITY_FILE + " (see raftlog security init), or all of " + RAFT_CERTIFICATE + ", "
+                                + RAFT_KEY + " and " + RAFT_CA);
+            }
+        }
+        return new TlsSettings(
+                text(settings, SECURITY).equals("off"),
+                hasKeys ? Optional.of(new TlsFiles(authority, raft, raftCa, server, clientCa)) : Optional.empty(),
+                ConfigRules.split(text(settings, EXTRA_HOSTS)));
+    }
+
+    private static Optional<TlsFiles.Pair> pair(
+            Map<String, ConfigSource.Setting> settings, String certificateKey, String keyKey)
+            throws NodeStartException {
+        Optional<Path> certificate = path(settings, certificateKey);
+        Optional<Path> key = path(settings, keyKey);
+        if (certificate.isPresent() != key.isPresent()) {
+            String set = key.isPresent() ? keyKey : certificateKey;
+            String missing = key.isPresent() ? certificateKey : keyKey;
+            throw broken(
+                    place(settings, set) + set + " is set, but " + missing + " is not",
+                    "set both; they may name the same file");
+        }
+        return certificate.map(file -> new TlsFiles.Pair(file, key.orElseThrow()));
+    }
+
+    private static Optional<Path> path(Map<String, ConfigSource.Setting> settings, String key)
+            throws NodeStartException {
+        try {
+            return Optional.of(text(settings, key))
+                    .filter(text -> !text.isEmpty())
+                    .map(text -> Path.of(text).toAbsolutePath().normalize());
+        } catch (InvalidPathException e) {
+            throw broken(place(settings, key) + e.getMessage(), "set " + key + " to a path");
+        }
+    }
+
+    private static String text(Map<String, ConfigSource.Setting> settings, String key) {
+        ConfigSource.Setting setting = settings.get(key);
+        return setting == null ? "" : setting.value().trim();
+    }
+
+    private static String place(Map<String, ConfigSource.Setting> settings, String key) {
+        ConfigSource.Setting setting = settings.get(key);
+        return setting == null ? "" : setting.place() + ": ";
+    }
+}

@@ -1,0 +1,13 @@
+package io.raftlog.tools.cli.security;
+
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "security",
+        description = "Create and replace the cluster's keys, and secure a running cluster.",
+        subcommands = {
+            KeyCommands.Init.class,
+            KeyCommands.Ca.class,
+            KeyCommands.Rotate.class,
+        })
+public final class SecurityCommand {}
