@@ -20,7 +20,8 @@ public record NodeBudgets(
         SlotPool grpcConnections,
         SlotPool grpcCalls,
         SlotPool peerConnections,
-        SlotPool httpConnections) {
+        SlotPool httpConnections,
+        SlotPool tlsHandshakes) {
     /** The largest control request that is admitted even if {@link #requests} is exhausted, in bytes. */
     public static final int CONTROL_REQUEST_BYTES = 2 << 10;
 
@@ -52,6 +53,9 @@ public record NodeBudgets(
 
     private static final int MIN_CONNECTIONS = 8;
     private static final int MAX_HTTP_CONNECTIONS = 1_024;
+
+    /** A handshake in progress holds up to 100 KiB, nearly all of it outside the heap. */
+    private static final int MAX_TLS_HANDSHAKES = 256;
 
     /**
      * The settings that override the default sizes of the pools.
@@ -101,7 +105,8 @@ public record NodeBudgets(
                         HeapShare.GRPC_CALLS.bytes(heap) / GRPC_CALL_BYTES,
                         Integer.MAX_VALUE),
                 slots("connections of the Raft port", peers, Integer.MAX_VALUE),
-                slots("connections of the HTTP port", http, Integer.MAX_VALUE));
+                slots("connections of the HTTP port", http, Integer.MAX_VALUE),
+                slots("TLS handshakes", MAX_TLS_HANDSHAKES, Integer.MAX_VALUE));
     }
 
     private static long clientConnections(long byHeap, long bySockets, Settings settings) {

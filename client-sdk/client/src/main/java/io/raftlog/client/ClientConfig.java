@@ -16,12 +16,16 @@ import org.jspecify.annotations.Nullable;
  * @param clientId a name for this client in the logs of the nodes
  * @param requestTimeout the timeout of a call, including redirects and retries
  * @param clusterId the id of the only cluster to connect to; null to accept the cluster of the first node that responds
+ * @param tls the CAs to trust; null for plain connections. With credentials, null stands for {@link Tls#systemTrust}
+ * @param credentials what to log in with; null for none
  */
 public record ClientConfig(
         List<NodeAddress> bootstrapServers,
         String clientId,
         Duration requestTimeout,
-        @Nullable String clusterId) {
+        @Nullable String clusterId,
+        @Nullable Tls tls,
+        @Nullable Credentials credentials) {
     public static final String DEFAULT_CLIENT_ID = "raftlog-java";
     public static final Duration DEFAULT_REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
@@ -35,6 +39,7 @@ public record ClientConfig(
             throw new IllegalArgumentException("clientId is blank");
         }
         Durations.requirePositive("requestTimeout", requestTimeout);
+        tls = tls == null && credentials != null ? Tls.systemTrust() : tls;
     }
 
     /** The default configuration for {@code host:port[,host:port...]}. */
@@ -47,22 +52,32 @@ public record ClientConfig(
     }
 
     public static ClientConfig of(List<NodeAddress> bootstrapServers) {
-        return new ClientConfig(bootstrapServers, DEFAULT_CLIENT_ID, DEFAULT_REQUEST_TIMEOUT, null);
+        return new ClientConfig(bootstrapServers, DEFAULT_CLIENT_ID, DEFAULT_REQUEST_TIMEOUT, null, null, null);
     }
 
     public ClientConfig withBootstrapServers(List<NodeAddress> servers) {
-        return new ClientConfig(servers, clientId, requestTimeout, clusterId);
+        return new ClientConfig(servers, clientId, requestTimeout, clusterId, tls, credentials);
     }
 
     public ClientConfig withClientId(String id) {
-        return new ClientConfig(bootstrapServers, id, requestTimeout, clusterId);
+        return new ClientConfig(bootstrapServers, id, requestTimeout, clusterId, tls, credentials);
     }
 
     public ClientConfig withRequestTimeout(Duration timeout) {
-        return new ClientConfig(bootstrapServers, clientId, timeout, clusterId);
+        return new ClientConfig(bootstrapServers, clientId, timeout, clusterId, tls, credentials);
     }
 
     public ClientConfig withClusterId(String id) {
-        return new ClientConfig(bootstrapServers, clientId, requestTimeout, id);
+        return new ClientConfig(bootstrapServers, clientId, requestTimeout, id, tls, credentials);
+    }
+
+    /** Encrypts all connections, and verifies each node against these CAs. */
+    public ClientConfig withTls(Tls trust) {
+        return new ClientConfig(bootstrapServers, clientId, requestTimeout, clusterId, trust, credentials);
+    }
+
+    /** Logs in on all connections. This switches TLS on; {@link #withTls} says whom to trust. */
+    public ClientConfig withCredentials(Credentials login) {
+        return new ClientConfig(bootstrapServers, clientId, requestTimeout, clusterId, tls, login);
     }
 }

@@ -20,7 +20,8 @@ public interface RaftlogClient extends AutoCloseable {
     /**
      * Connects to a cluster through the given bootstrap servers, {@code host:port[,host:port...]}.
      *
-     * @throws RefusedException if no bootstrap server responds; the message lists the attempts
+     * @throws RefusedException if no bootstrap server responds; the message lists the attempts. Also if TLS or
+     *     the login fails
      */
     static RaftlogClient connect(String bootstrapServers) {
         return connect(ClientConfig.of(bootstrapServers));

@@ -6,11 +6,14 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.RaftMember;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The addresses that a node listens on and advertises. Addresses that are not set are derived from the node's address
@@ -39,29 +42,34 @@ final class AddressSettings {
 
     NodeConfig.Addresses addresses() throws NodeStartException {
         NodeAddress raft = raftAdvertised();
-        NodeAddress listen = address(ConfigKeys.LISTEN).orElse(new NodeAddress(bindHost(raft), CLIENT_PORT));
+        Map<String, NodeAddress> bound = new LinkedHashMap<>();
+        bound.put(NodeConfig.Listener.DEFAULT, new NodeAddress(bindHost(raft), CLIENT_PORT));
+        bound.putAll(ListenerList.parse(text(ConfigKeys.LISTEN)));
+        requireSecurityOfListenersOnly(bound.keySet());
         return new NodeConfig.Addresses(
-                listen,
-                advertised(
-                        address(ConfigKeys.ADVERTISED),
-                        ConfigKeys.ADVERTISED,
-                        ConfigKeys.LISTEN,
-                        listen,
-                        "clients",
-                        false),
+                listeners(bound, ConfigKeys.LISTEN, ConfigKeys.ADVERTISED, "clients"),
                 address(ConfigKeys.RAFT_LISTEN).orElse(new NodeAddress(bindHost(raft), raft.port())),
                 raft,
                 PeerRoutes.parse(text(ConfigKeys.PEER_ROUTES)));
     }
 
     List<NodeConfig.Listener> kafkaListeners() throws NodeStartException {
-        Map<String, NodeAddress> bound = ListenerList.parse(text(ConfigKeys.KAFKA_LISTEN));
-        Map<String, NodeAddress> set = ListenerList.parse(text(ConfigKeys.KAFKA_ADVERTISED));
+        return listeners(
+                ListenerList.parse(text(ConfigKeys.KAFKA_LISTEN)),
+                ConfigKeys.KAFKA_LISTEN,
+                ConfigKeys.KAFKA_ADVERTISED,
+                "Kafka clients");
+    }
+
+    private List<NodeConfig.Listener> listeners(
+            Map<String, NodeAddress> bound, String listenKey, String advertisedKey, String audience)
+            throws NodeStartException {
+        Map<String, NodeAddress> set = ListenerList.parse(text(advertisedKey));
         for (String name : set.keySet()) {
             if (!bound.containsKey(name)) {
                 throw broken(
-                        place(ConfigKeys.KAFKA_ADVERTISED) + ConfigKeys.KAFKA_ADVERTISED
-                                + " has an address for the listener \"" + name + "\", but " + ConfigKeys.KAFKA_LISTEN
+                        place(advertisedKey) + advertisedKey
+                                + " has an address for the listener \"" + name + "\", but " + listenKey
                                 + " has only " + bound.keySet(),
                         "use the same names in both, as in name://host:port");
             }
@@ -76,13 +84,35 @@ final class AddressSettings {
                     each.getValue(),
                     advertised(
                             Optional.ofNullable(set.get(name)),
-                            ConfigKeys.KAFKA_ADVERTISED,
-                            ConfigKeys.KAFKA_LISTEN,
+                            advertisedKey,
+                            listenKey,
                             each.getValue(),
-                            "Kafka clients",
-                            mayBeLoopback)));
+                            audience,
+                            mayBeLoopback),
+                    !text(ConfigKeys.listenerSecurity(name)).equals("off")));
         }
         return List.copyOf(listeners);
+    }
+
+    /** Checks each {@code listener.<name>.security}. A misspelled name or value must not go unnoticed. */
+    private void requireSecurityOfListenersOnly(Set<String> clientListeners) throws NodeStartException {
+        Set<String> keys = new TreeSet<>();
+        Stream.concat(clientListeners.stream(), ListenerList.parse(text(ConfigKeys.KAFKA_LISTEN)).keySet().stream())
+                .forEach(name -> keys.add(ConfigKeys.listenerSecurity(name)));
+        for (String key : settings.keySet()) {
+            if (!ConfigKeys.isListenerSecurity(key)) {
+                continue;
+            }
+            if (!keys.contains(key)) {
+                throw broken(
+                        place(key) + key + " names no listener of " + ConfigKeys.LISTEN + " or "
+                                + ConfigKeys.KAFKA_LISTEN,
+                        "use one of " + String.join(", ", keys));
+            }
+            if (!Set.of("on", "off").contains(text(key))) {
+                throw broken(place(key) + key + " is \"" + text(key) + "\"", "set it to on or off");
+            }
+        }
     }
 
     /**

@@ -24,6 +24,9 @@ public final class ConfigKeys {
     public static final String ADVERTISED = "advertised";
     public static final String KAFKA_LISTEN = "kafka.listen";
     public static final String KAFKA_ADVERTISED = "kafka.advertised";
+    /** Stands for one key per listener, see {@link #listenerSecurity}. */
+    static final String LISTENER_SECURITY = "listener.<name>.security";
+
     public static final String HTTP_LISTEN = "http.listen";
     static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
     public static final String RAFT_LISTEN = "raft.listen";
@@ -109,18 +112,18 @@ public final class ConfigKeys {
                     LISTEN,
                     STRING,
                     "",
-                    ConfigRules.listenAddressOrNone(),
+                    ConfigRules.listenAddresses(),
                     HIGH,
                     "Address on which this node serves clients, 0.0.0.0 for every interface. Empty: port 9401 on the"
                             + " host that cluster.nodes has for this node, or on every interface if that is a host"
-                            + " name.")
+                            + " name. For clients in other networks, add named listeners as in kafka.listen.")
             .define(
                     ADVERTISED,
                     STRING,
                     "",
-                    ConfigRules.dialableAddressOrNone(),
+                    ConfigRules.dialableAddresses(),
                     HIGH,
-                    "Address that is advertised to clients. Empty: the same as listen; if that is every"
+                    "Address that is advertised to clients, for each listener of listen. Not listed: the same as in listen; if that is every"
                             + " interface, the host that cluster.nodes has for this node.")
             .define(
                     KAFKA_LISTEN,
@@ -141,6 +144,15 @@ public final class ConfigKeys {
                     "Address that is advertised to Kafka's clients, for each listener of kafka.listen. Not listed: the same"
                             + " as in kafka.listen; if that is every interface, the host that cluster.nodes has for this node.")
             .define(
+                    LISTENER_SECURITY,
+                    STRING,
+                    "on",
+                    ConfigDef.ValidString.in("on", "off"),
+                    MEDIUM,
+                    "Whether the listeners of this name in listen and kafka.listen have TLS and logins, once the node has"
+                            + " keys. With off, all their callers are User:ANONYMOUS, and may do what the ACLs allow"
+                            + " that user. A listener without a name is called default.")
+            .define(
                     AUTO_CREATE_TOPICS,
                     BOOLEAN,
                     false,
@@ -154,7 +166,8 @@ public final class ConfigKeys {
                     ConfigRules.listenAddressOrNone(),
                     HIGH,
                     "Address on which this node serves health checks and Prometheus metrics: 127.0.0.1:9480."
-                            + " Callers are not authenticated and have read-only access. Empty: no HTTP listener.")
+                            + " Health checks are open to all. Once security is enforced, metrics need HTTPS and a login."
+                            + " Empty: no HTTP listener.")
             .define(
                     RAFT_LISTEN,
                     STRING,
@@ -487,6 +500,14 @@ public final class ConfigKeys {
     }
 
     private ConfigKeys() {}
+
+    static String listenerSecurity(String listener) {
+        return LISTENER_SECURITY.replace("<name>", listener);
+    }
+
+    static boolean isListenerSecurity(String key) {
+        return key.matches("listener\\..+\\.security");
+    }
 
     /** Returns a validator that accepts the given range and also 0, which selects a derived default. */
     private static ConfigDef.Validator zeroOrBetween(long min, long max) {

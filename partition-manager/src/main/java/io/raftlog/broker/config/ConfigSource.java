@@ -84,7 +84,7 @@ final class ConfigSource {
                     .substring(ENVIRONMENT_PREFIX.length())
                     .toLowerCase(Locale.ROOT)
                     .replace('_', '.');
-            if (known.contains(key) || !DidYouMean.closest(key, known).isEmpty()) {
+            if (isKnown(key) || !DidYouMean.closest(key, known).isEmpty()) {
                 add(key, new Setting(variable.getValue(), variable.getKey()));
             }
         }
@@ -97,7 +97,7 @@ final class ConfigSource {
     }
 
     private void add(String key, Setting setting) throws NodeStartException {
-        if (!known.contains(key)) {
+        if (!isKnown(key)) {
             List<String> close = DidYouMean.closest(key, known);
             throw broken(
                     setting.place() + ": unknown configuration key " + key,
@@ -106,6 +106,10 @@ final class ConfigSource {
                             : "did you mean " + String.join(" or ", close));
         }
         settings.put(key, setting);
+    }
+
+    private boolean isKnown(String key) {
+        return known.contains(key) || ConfigKeys.isListenerSecurity(key);
     }
 
     /** Parses one line of a properties file with the JDK's parser. Continuation lines are refused. */

@@ -15,7 +15,7 @@ final class ListenerList {
 
     private static final Pattern NAMED = Pattern.compile("([a-zA-Z][a-zA-Z0-9_-]{0,31})://(.*)");
 
-    /** In Kafka these names select a security protocol, so a plaintext listener must not have them. */
+    /** In Kafka these names select a security protocol, which they would only seem to do here. */
     private static final Set<String> SECURE = Set.of("ssl", "sasl_ssl", "sasl_plaintext");
 
     private ListenerList() {}
@@ -35,7 +35,8 @@ final class ListenerList {
             String given = hasName ? named.group(1).toLowerCase(Locale.ROOT) : "plaintext";
             String name = given.equals("plaintext") ? NodeConfig.Listener.DEFAULT : given;
             if (SECURE.contains(name)) {
-                throw new IllegalArgumentException("this version has no " + named.group(1) + " listeners");
+                throw new IllegalArgumentException("the name " + named.group(1)
+                        + " would not secure a listener; security.file secures all, whatever their names");
             }
             if (addresses.put(name, NodeAddress.parse(hasName ? named.group(2) : part.strip())) != null) {
                 throw new IllegalArgumentException("the listener \"" + name + "\" has two addresses; name one of them");

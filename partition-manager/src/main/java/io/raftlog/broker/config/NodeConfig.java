@@ -54,16 +54,21 @@ public record NodeConfig(
         Map<String, String> set) {
 
     /**
-     * @param listen the bind address for clients; the port may be 0
-     * @param advertised the address advertised to clients; empty: the bound address
+     * @param clients the listeners for the SDK and the commands, the default listener first
      * @param routes overrides for other nodes' advertised addresses; this node connects to the override instead
      */
     public record Addresses(
-            NodeAddress listen,
-            Optional<NodeAddress> advertised,
-            NodeAddress raftListen,
-            NodeAddress raftAdvertised,
-            PeerRoutes routes) {}
+            List<Listener> clients, NodeAddress raftListen, NodeAddress raftAdvertised, PeerRoutes routes) {
+        /** The bind address of the default listener for clients; the port may be 0. */
+        public NodeAddress listen() {
+            return clients.get(0).listen();
+        }
+
+        /** The advertised address of the default listener for clients; empty: the bound address. */
+        public Optional<NodeAddress> advertised() {
+            return clients.get(0).advertised();
+        }
+    }
 
     /**
      * The ports for Kafka clients.
@@ -75,13 +80,14 @@ public record NodeConfig(
     public record KafkaListenerConfig(List<Listener> listeners, boolean createsTopics, int maxRequestBytes) {}
 
     /**
-     * One port for Kafka clients. For each other node, its clients are given the address of the listener that has the
+     * One port for clients. For each other node, its clients are given the address of the listener that has the
      * same name as this one.
      *
      * @param listen the bind address; the port may be 0
      * @param advertised the address advertised to clients; empty: the bound address
+     * @param secured false if the listener has no TLS and no logins, so that all its callers are anonymous
      */
-    public record Listener(String name, NodeAddress listen, Optional<NodeAddress> advertised) {
+    public record Listener(String name, NodeAddress listen, Optional<NodeAddress> advertised, boolean secured) {
         /** The name given to a listener that is configured without a name. */
         public static final String DEFAULT = "default";
     }

@@ -224,17 +224,35 @@ class NodeConfigTest {
         Map<String, String> values = with("cluster.nodes", "1@rl1:9501,2@rl2:9501,3@rl3:9501");
         values.put("kafka.listen", "PLAINTEXT://0.0.0.0:9092, HOST://0.0.0.0:19092");
         values.put("kafka.advertised", "host://localhost:29092");
+        values.put("listener.host.security", "off");
 
         assertThat(NodeConfig.of(values).kafka().orElseThrow().listeners())
                 .containsExactly(
                         new NodeConfig.Listener(
                                 "default",
                                 NodeAddress.parse("0.0.0.0:9092"),
-                                Optional.of(NodeAddress.parse("rl1:9092"))),
+                                Optional.of(NodeAddress.parse("rl1:9092")),
+                                true),
                         new NodeConfig.Listener(
                                 "host",
                                 NodeAddress.parse("0.0.0.0:19092"),
-                                Optional.of(NodeAddress.parse("localhost:29092"))));
+                                Optional.of(NodeAddress.parse("localhost:29092")),
+                                false));
+    }
+
+    @Test
+    void namedClientListenersComeAfterTheDefaultOne() throws Exception {
+        NodeConfig config = NodeConfig.of(with("listen", "inside://127.0.0.1:19401"));
+
+        assertThat(config.addresses().clients())
+                .extracting(listener -> listener.name() + " " + listener.listen())
+                .containsExactly("default 127.0.0.1:9401", "inside 127.0.0.1:19401");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"listener.typo.security, off, names no listener", "listener.default.security, false, is \"false\""})
+    void aMistakeInTheSecurityOfAListenerIsRefused(String key, String value, String reason) {
+        assertThat(refusal(null, Map.of(), with(key, value)).message()).contains(key, reason);
     }
 
     @ParameterizedTest
@@ -242,7 +260,7 @@ class NodeConfigTest {
             delimiter = '|',
             value = {
                 "a:1,a:2 | '' | has two addresses",
-                "SSL://a:1 | '' | no SSL listeners",
+                "SSL://a:1 | '' | SSL would not secure",
                 "a:1, | '' | is not host:port",
                 "a:1,b://a:2,c://a:3,d://a:4,e://a:5 | '' | more than 4",
                 "a:1 | host://a:2 | kafka.listen has only [default]",

@@ -259,6 +259,12 @@ public final class Fetcher implements AutoCloseable {
         }
 
         private void failed(Failure failure) {
+            if (failure.deniesEntry()) {
+                parts.values().stream()
+                        .filter(part -> !part.stopped)
+                        .forEach(part -> stopWithError(part, FetchedPartition.getDefaultInstance(), failure));
+                return;
+            }
             if (failingNodes.add(node)) {
                 LOG.warn("cannot fetch from {}, searching for new leaders: {}", node, failure);
             }

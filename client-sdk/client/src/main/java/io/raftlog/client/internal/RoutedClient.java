@@ -64,14 +64,7 @@ public final class RoutedClient implements RaftlogClient {
     public static RoutedClient connect(
             ClientConfig config, ClientClock clock, Function<ClusterRouter, CoordinatorClient> coordinator) {
         try {
-            return new RoutedClient(
-                    ClusterRouter.connect(
-                            config.bootstrapServers(),
-                            config.clientId(),
-                            config.requestTimeout(),
-                            config.clusterId(),
-                            clock),
-                    coordinator);
+            return new RoutedClient(ClusterRouter.connect(config, clock), coordinator);
         } catch (CallFailedException e) {
             throw new RefusedException(e.failure().refusal(), e);
         }
@@ -84,13 +77,8 @@ public final class RoutedClient implements RaftlogClient {
                 .setApply(mode == ChangeMode.APPLY)
                 .build();
         try {
-            return Descriptions.recovery(ClusterRouter.callWithoutMetadata(
-                    config.bootstrapServers(),
-                    config.clientId(),
-                    config.requestTimeout(),
-                    config.clusterId(),
-                    ClusterGrpc.getRecoverMethod(),
-                    request));
+            return Descriptions.recovery(
+                    ClusterRouter.callWithoutMetadata(config, ClusterGrpc.getRecoverMethod(), request));
         } catch (CallFailedException e) {
             throw e.failure().definite() || mode == ChangeMode.DRY_RUN
                     ? new RefusedException(e.failure().refusal(), e)

@@ -271,11 +271,14 @@ final class PartitionLane {
 
     /**
      * Requeues the in-flight batches after a connection failure. A definite failure means that the connection was never
-     * established, so this attempt cannot have appended the batches.
+     * established, so this attempt cannot have appended the batches. If no retry can help, all batches fail.
      */
     void onDisconnect(Failure why) {
         failures.disconnected(why);
         requeueInFlight(why.definite() ? 0 : 1);
+        if (why.deniesEntry()) {
+            failAll(why);
+        }
     }
 
     private void requeueInFlight(int attemptsInDoubt) {

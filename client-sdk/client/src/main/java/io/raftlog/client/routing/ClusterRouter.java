@@ -2,10 +2,12 @@ package io.raftlog.client.routing;
 
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
+import io.raftlog.client.ClientConfig;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.BrokerGrpc;
+import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.FetchRequest;
 import io.raftlog.protocol.v1.FetchResponse;
 import io.raftlog.protocol.v1.FetchedPartition;
@@ -29,7 +31,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the client's calls to the right nodes, with deadlines and retries. Futures fail with
@@ -46,6 +47,8 @@ public final class ClusterRouter implements AutoCloseable {
     private static final Duration MAX_BOOTSTRAP_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration PORT_PROBE_TIMEOUT = Duration.ofSeconds(3);
 
+    private static final int MAX_HANDSHAKE_RETRIES = 4;
+
     private final List<NodeAddress> bootstrapServers;
     private final String clientId;
     private final Duration requestTimeout;
@@ -57,19 +60,15 @@ public final class ClusterRouter implements AutoCloseable {
     private final CoordinatorSearch coordinator;
     private final AtomicInteger rotation = new AtomicInteger(RANDOM.nextInt(1 << 16));
 
-    private ClusterRouter(
-            List<NodeAddress> bootstrapServers,
-            String clientId,
-            Duration requestTimeout,
-            @Nullable String clusterId,
-            ClientClock clock) {
-        this.bootstrapServers = List.copyOf(bootstrapServers);
-        this.clientId = clientId;
-        this.requestTimeout = requestTimeout;
+    private ClusterRouter(ClientConfig config, ClientClock clock) {
+        ClientSecurity security = ClientSecurity.of(config);
+        this.bootstrapServers = config.bootstrapServers();
+        this.clientId = config.clientId();
+        this.requestTimeout = config.requestTimeout();
         this.attemptTimeout = min(MAX_ATTEMPT_TIMEOUT, requestTimeout);
         this.timer = new ClientTimer("raftlog-client-timer", clock);
-        ClusterBinding cluster = new ClusterBinding(clusterId);
-        this.connections = new Connections(clientId, cluster);
+        ClusterBinding cluster = new ClusterBinding(config.clusterId());
+        this.connections = new Connections(clientId, cluster, security);
         this.metadata = new ClusterMetadata(cluster, connections, leaders, timer, attemptTimeout, this::nodes);
         this.coordinator = new CoordinatorSearch(metadata::view, this::nodes);
     }
@@ -77,20 +76,12 @@ public final class ClusterRouter implements AutoCloseable {
     /**
      * Connects to the cluster, and returns when a node has responded.
      *
-     * @param clusterId the id of the expected cluster; null to accept the cluster of the first node that responds
      * @throws CallFailedException if no node responds
      */
-    public static ClusterRouter connect(
-            List<NodeAddress> bootstrapServers,
-            String clientId,
-            Duration requestTimeout,
-            @Nullable String clusterId,
-            ClientClock clock) {
-        ClusterRouter router = new ClusterRouter(bootstrapServers, clientId, requestTimeout, clusterId, clock);
+    public static ClusterRouter connect(ClientConfig config, ClientClock clock) {
+        ClusterRouter router = new ClusterRouter(config, clock);
         try {
-            router.metadata
-                    .bootstrap(min(MAX_BOOTSTRAP_TIMEOUT, requestTimeout))
-                    .join();
+            router.bootstrap(config.tls() == null ? 0 : MAX_HANDSHAKE_RETRIES).join();
             router.metadata.scheduleRefresh(router.rotation::incrementAndGet);
             return router;
         } catch (CompletionException e) {
@@ -98,6 +89,21 @@ public final class ClusterRouter implements AutoCloseable {
                 throw new CallFailedException(router.explained(CallFailedException.failureOf(e)));
             }
         }
+    }
+
+    /** Fetches the first metadata. A node under attack may evict a good TLS handshake, so that is tried again. */
+    private CompletableFuture<CachedCluster> bootstrap(int handshakeRetries) {
+        var retries = new AtomicInteger(handshakeRetries);
+        return Retry.untilDeadline(
+                ClusterGrpc.getGetMetadataMethod(),
+                deadline(requestTimeout),
+                () -> metadata.bootstrap(min(MAX_BOOTSTRAP_TIMEOUT, requestTimeout)),
+                failure -> failure.code() == ErrorCode.UNREACHABLE
+                        && retries.getAndDecrement() > 0
+                        && bootstrapServers.stream()
+                                .anyMatch(node -> connections.to(node).handshakeFailed()),
+                new Backoff(RANDOM)::nextNanos,
+                timer);
     }
 
     /**
@@ -130,15 +136,9 @@ public final class ClusterRouter implements AutoCloseable {
      * @throws CallFailedException if the request is refused, or no node responds
      */
     public static <Q, A extends Message> A callWithoutMetadata(
-            List<NodeAddress> bootstrapServers,
-            String clientId,
-            Duration requestTimeout,
-            @Nullable String clusterId,
-            MethodDescriptor<Q, A> method,
-            Q request) {
-        try (var router =
-                new ClusterRouter(bootstrapServers, clientId, requestTimeout, clusterId, ClientClock.SYSTEM)) {
-            long deadline = router.deadline(requestTimeout);
+            ClientConfig config, MethodDescriptor<Q, A> method, Q request) {
+        try (var router = new ClusterRouter(config, ClientClock.SYSTEM)) {
+            long deadline = router.deadline(config.requestTimeout());
             return Retry.untilDeadline(
                             method,
                             deadline,

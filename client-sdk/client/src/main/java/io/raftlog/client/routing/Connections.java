@@ -22,6 +22,7 @@ final class Connections {
 
     private final String clientId;
     private final ClusterBinding cluster;
+    private final ClientSecurity security;
 
     /** The open connections, the least recently used first. */
     private final Map<NodeAddress, NodeConnection> open = new LinkedHashMap<>(16, 0.75F, true);
@@ -31,14 +32,15 @@ final class Connections {
 
     private boolean closed;
 
-    Connections(String clientId, ClusterBinding cluster) {
+    Connections(String clientId, ClusterBinding cluster, ClientSecurity security) {
         this.clientId = clientId;
         this.cluster = cluster;
+        this.security = security;
     }
 
     synchronized NodeConnection to(NodeAddress node) {
         NodeConnection connection =
-                open.computeIfAbsent(node, address -> new NodeConnection(address, clientId, cluster));
+                open.computeIfAbsent(node, address -> new NodeConnection(address, clientId, cluster, security));
         if (open.size() > MAX_CONNECTIONS) {
             retire(open.keySet().iterator().next());
         }

@@ -2,12 +2,14 @@ package io.raftlog.client.routing;
 
 import io.grpc.ClientCall;
 import io.grpc.Grpc;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.ErrorCode.Outcome;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.CallHeaders;
 import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.Leader;
 import java.net.ConnectException;
@@ -15,6 +17,8 @@ import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The failure of a call.
@@ -50,6 +54,14 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
         return definite && code().retriable();
     }
 
+    /** Whether TLS or the login has failed in a way that no retry mends. */
+    public boolean deniesEntry() {
+        return switch (code()) {
+            case UNAUTHENTICATED, AUTHENTICATION_FAILED, TLS_REQUIRED, TLS_HANDSHAKE_FAILED -> true;
+            default -> false;
+        };
+    }
+
     /** Returns this failure with an unknown outcome. Used when an earlier attempt may have applied the operation. */
     public Failure unknown() {
         return definite ? new Failure(refusal, false, leader) : this;
@@ -77,17 +89,33 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
      *
      * @param ended the call that ended with {@code status}
      */
-    static Failure of(NodeAddress node, Status status, ClientCall<?, ?> ended) {
-        // gRPC queues a call until a connection is established, so a call without a remote address was never sent.
-        return ended.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) == null
-                ? neverSent(node, status)
-                : sent(node, status);
+    static Failure of(NodeAddress node, Status status, @Nullable Metadata trailers, ClientCall<?, ?> ended) {
+        Error refusal = trailers == null ? null : trailers.get(CallHeaders.REFUSAL);
+        if (refusal != null) {
+            return of(refusal.toBuilder()
+                    .setMessage("node at " + node + ": " + refusal.getMessage())
+                    .build());
+        }
+        return wasSent(ended) ? sent(node, status) : neverSent(node, status);
     }
 
-    /** Returns whether the TCP connection of a failed call was established, but its HTTP/2 handshake failed. */
+    /** Whether a call failed in the TLS handshake or at the login, so that the node has read none of its messages. */
+    static boolean isBeforeLogin(Status status, @Nullable Metadata trailers, ClientCall<?, ?> ended) {
+        return (trailers != null && trailers.containsKey(CallHeaders.REFUSAL))
+                || (!wasSent(ended)
+                        && (status.getCode() == Status.Code.UNAUTHENTICATED || isCausedBy(SSLException.class, status)));
+    }
+
+    /** gRPC queues a call until a connection is established, so a call without a remote address was never sent. */
+    private static boolean wasSent(ClientCall<?, ?> ended) {
+        return ended.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) != null;
+    }
+
+    /** Returns whether the TCP connection of a failed call was established, but the handshake of TLS or HTTP/2 failed. */
     static boolean isHandshakeFailure(Status status, ClientCall<?, ?> ended) {
-        return ended.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) == null
+        return !wasSent(ended)
                 && status.getCode() != Status.Code.DEADLINE_EXCEEDED
+                && status.getCode() != Status.Code.UNAUTHENTICATED
                 && Stream.of(UnknownHostException.class, ConnectException.class, NoRouteToHostException.class)
                         .noneMatch(cause -> isCausedBy(cause, status));
     }
@@ -99,10 +127,18 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
                     "node at " + node + ": this machine cannot resolve the name " + node.host(),
                     "if this is a node's advertised address, set advertised to one that clients can reach");
         }
+        Optional<Failure> tls = TlsFailures.explain(node, status.getCause());
+        if (tls.isPresent()) {
+            return tls.get();
+        }
         return switch (status.getCode()) {
+            case UNAUTHENTICATED -> of(ErrorCode.LOGIN_UNAVAILABLE, "no login at " + node + ": " + describe(status));
             case UNAVAILABLE -> of(ErrorCode.UNREACHABLE, "node at " + node + ": " + describe(status));
             case DEADLINE_EXCEEDED -> of(ErrorCode.NOT_SENT, "no connection to the node at " + node + " in time");
-            default -> sent(node, status);
+            default ->
+                isCausedBy(SSLException.class, status)
+                        ? of(ErrorCode.UNREACHABLE, "node at " + node + ": " + describe(status))
+                        : sent(node, status);
         };
     }
 

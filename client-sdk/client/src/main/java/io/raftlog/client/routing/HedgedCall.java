@@ -35,7 +35,8 @@ final class HedgedCall<A> {
 
     /**
      * Completes with the first successful response. If all nodes fail, the future fails with {@code UNREACHABLE} or
-     * {@code WRONG_CLUSTER}, and the message lists each node's failure.
+     * {@code WRONG_CLUSTER}, and the message lists each node's failure. A failure of TLS or of the login
+     * is reported as it is.
      */
     static <A> CompletableFuture<A> firstResponse(
             List<NodeAddress> nodes, Function<NodeAddress, CompletableFuture<A>> call, ClientTimer timer) {
@@ -52,7 +53,10 @@ final class HedgedCall<A> {
             }
             if (!nodes.hasNext()) {
                 if (inFlight == 0) {
-                    result.completeExceptionally(new CallFailedException(noResponse()));
+                    result.completeExceptionally(new CallFailedException(failures.stream()
+                            .filter(Failure::deniesEntry)
+                            .findFirst()
+                            .orElseGet(this::noResponse)));
                 }
                 return;
             }
@@ -93,7 +97,8 @@ final class HedgedCall<A> {
                                         .toList()),
                 wrongCluster
                         .or(() -> failures.stream()
-                                .filter(failure -> failure.code() == ErrorCode.NOT_READY)
+                                .filter(failure -> failure.code() == ErrorCode.NOT_READY
+                                        || failure.code() == ErrorCode.LOGIN_UNAVAILABLE)
                                 .findFirst())
                         .map(failure -> failure.refusal().hint())
                         .orElse("is the cluster running, and is this its address?"));

@@ -37,12 +37,13 @@ final class NodeConnection {
 
     private final NodeAddress address;
     private final ManagedChannel channel;
+    private final CallOptions options;
     private volatile boolean handshakeFailed;
 
-    NodeConnection(NodeAddress address, String clientId, ClusterBinding cluster) {
+    NodeConnection(NodeAddress address, String clientId, ClusterBinding cluster, ClientSecurity security) {
         this.address = address;
-        this.channel = NettyChannelBuilder.forAddress(address.host(), address.port())
-                .usePlaintext()
+        this.options = security.callOptions();
+        this.channel = security.configure(NettyChannelBuilder.forAddress(address.host(), address.port()))
                 .userAgent(clientId)
                 .directExecutor()
                 .intercept(cluster)
@@ -67,7 +68,7 @@ final class NodeConnection {
     <Q, A> CompletableFuture<A> call(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
         connectNow();
         ClientCall<Q, A> call =
-                channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS));
+                channel.newCall(method, options.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS));
         CompletableFuture<A> result = new CompletableFuture<>();
         call.start(new UnaryListener<>(call, result), new Metadata());
         call.request(2);
@@ -83,11 +84,10 @@ final class NodeConnection {
 
     ProduceStream openProduce(ProduceListener listener) {
         connectNow();
-        return new ProduceStream(
-                address, channel.newCall(BrokerGrpc.getProduceMethod(), CallOptions.DEFAULT), listener);
+        return new ProduceStream(address, channel.newCall(BrokerGrpc.getProduceMethod(), options), listener);
     }
 
-    /** Whether the last failed unary call reached a port that did not speak HTTP/2. */
+    /** Whether the last failed unary call reached a port with which the handshake of TLS or HTTP/2 failed. */
     boolean handshakeFailed() {
         return handshakeFailed;
     }
@@ -144,7 +144,7 @@ final class NodeConnection {
             } else {
                 Status reason = status.isOk() ? Status.INTERNAL.withDescription("the response has no message") : status;
                 handshakeFailed = Failure.isHandshakeFailure(reason, call);
-                result.completeExceptionally(new CallFailedException(Failure.of(address, reason, call)));
+                result.completeExceptionally(new CallFailedException(Failure.of(address, reason, trailers, call)));
             }
         }
     }

@@ -73,9 +73,11 @@ public final class ProduceStream {
         @Override
         public void onClose(Status status, @Nullable Metadata trailers) {
             Status reason = status.isOk() ? Status.UNAVAILABLE.withDescription("the node ended the stream") : status;
-            Failure failure = Failure.of(node, reason, call);
+            Failure failure = Failure.of(node, reason, trailers, call);
             // If the node was reached, it may have appended batches that were already sent, so the outcome is unknown.
-            listener.broken(failure.code() == ErrorCode.UNREACHABLE ? failure : failure.unknown());
+            // Only a stream that was not admitted is known to be unread.
+            boolean unread = failure.code() == ErrorCode.UNREACHABLE || Failure.isBeforeLogin(reason, trailers, call);
+            listener.broken(unread ? failure : failure.unknown());
         }
     }
 }

@@ -110,7 +110,8 @@ public final class FakeCluster implements AutoCloseable {
     public ClusterRouter router(Integer... nodeIds) {
         List<NodeAddress> addresses =
                 Stream.of(nodeIds).map(each -> node(each).address()).toList();
-        return ClusterRouter.connect(addresses, "test", config().requestTimeout(), null, clock);
+        return ClusterRouter.connect(
+                ClientConfig.of(addresses).withClientId("test").withRequestTimeout(config().requestTimeout()), clock);
     }
 
     /** Counts the produce streams that were refused because they were meant for another cluster. */

@@ -11,7 +11,7 @@ class ConnectionsTest {
     private static final NodeAddress USED = new NodeAddress("127.0.0.1", 9401);
     private static final NodeAddress UNUSED = new NodeAddress("127.0.0.1", 9402);
 
-    private final Connections connections = new Connections("test", new ClusterBinding(null));
+    private final Connections connections = new Connections("test", new ClusterBinding(null), ClientSecurity.NONE);
 
     @AfterEach
     void close() {

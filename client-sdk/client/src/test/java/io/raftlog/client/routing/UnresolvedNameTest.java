@@ -25,7 +25,8 @@ class UnresolvedNameTest {
     private static final NodeAddress NOWHERE = new NodeAddress("nosuchhost.invalid", 9401);
     private static final Logger GRPC = Logger.getLogger("io.grpc");
 
-    private final NodeConnection connection = new NodeConnection(NOWHERE, "test", new ClusterBinding(null));
+    private final NodeConnection connection =
+            new NodeConnection(NOWHERE, "test", new ClusterBinding(null), ClientSecurity.NONE);
     private final List<LogRecord> logged = Collections.synchronizedList(new ArrayList<>());
     private final Handler log = new Handler() {
         @Override

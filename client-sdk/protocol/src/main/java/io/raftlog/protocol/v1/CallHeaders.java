@@ -1,6 +1,7 @@
 package io.raftlog.protocol.v1;
 
 import io.grpc.Metadata;
+import io.grpc.protobuf.ProtoUtils;
 
 /** The headers of a client's calls. */
 public final class CallHeaders {
@@ -11,6 +12,14 @@ public final class CallHeaders {
      */
     public static final Metadata.Key<String> CLUSTER_ID =
             Metadata.Key.of("raftlog-cluster-id", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** The credentials of a call: {@code Basic} (RFC 7617) or {@code Bearer} (RFC 6750). Sent only over TLS. */
+    public static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** The trailer of a call that a node has refused before it read any message, because the login failed. */
+    public static final Metadata.Key<Error> REFUSAL =
+            Metadata.Key.of("raftlog-refusal-bin", ProtoUtils.metadataMarshaller(Error.getDefaultInstance()));
 
     private CallHeaders() {}
 }

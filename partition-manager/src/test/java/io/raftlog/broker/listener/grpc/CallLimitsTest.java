@@ -62,7 +62,8 @@ class CallLimitsTest {
             slots.grpcConnections(),
             slots.grpcCalls(),
             slots.peerConnections(),
-            slots.httpConnections());
+            slots.httpConnections(),
+            slots.tlsHandshakes());
 
     /** Completes when the first message of an {@link #APPEND} call is handled. */
     private final CompletableFuture<Void> appending = new CompletableFuture<>();

@@ -239,7 +239,8 @@ class HttpListenerTest {
                 budgets.grpcConnections(),
                 budgets.grpcCalls(),
                 budgets.peerConnections(),
-                budgets.httpConnections());
+                budgets.httpConnections(),
+                budgets.tlsHandshakes());
     }
 
     private HttpResponse<String> call(String method, String path) throws Exception {

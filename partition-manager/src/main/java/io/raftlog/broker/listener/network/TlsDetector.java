@@ -1,0 +1,154 @@
+package io.raftlog.broker.listener.network;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.PendingWriteQueue;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.netty.util.ReferenceCountUtil;
+import io.raftlog.common.Futures;
+import io.raftlog.protocol.Names;
+import java.nio.channels.ClosedChannelException;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells TLS from plain text by a connection's first byte, and runs the handshake. It then fires the {@link Transport}
+ * event and leaves the pipeline, so a plain connection pays nothing afterwards. Unlike Netty's {@code
+ * OptionalSslHandler}, it holds back early writes, because an HTTP/2 server speaks first.
+ *
+ * <p>Confined to the connection's event loop.
+ */
+final class TlsDetector extends ChannelDuplexHandler {
+    /** The type of a handshake record. As the first byte of a Kafka request, it would mean a length of 369 MB. */
+    private static final byte HANDSHAKE_RECORD = 0x16;
+
+    private final Optional<Handshakes> handshakes;
+    private final Function<Executor, SslHandler> newHandler;
+    private @Nullable PendingWriteQueue earlyWrites;
+    private Handshakes.@Nullable Handshake handshake;
+    private @Nullable SslHandler tls;
+    private boolean refused;
+
+    /** @param handshakes empty if the port has no TLS */
+    TlsDetector(Optional<Handshakes> handshakes, Function<Executor, SslHandler> newHandler) {
+        this.handshakes = handshakes;
+        this.newHandler = newHandler;
+    }
+
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+        if (handshakes.isEmpty()) {
+            context.write(message, promise);
+            return;
+        }
+        if (earlyWrites == null) {
+            earlyWrites = new PendingWriteQueue(context);
+        }
+        earlyWrites.add(message, promise);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        ByteBuf bytes = (ByteBuf) message;
+        if (refused || !bytes.isReadable()) {
+            bytes.release();
+        } else if (bytes.getByte(bytes.readerIndex()) != HANDSHAKE_RECORD) {
+            open(context, new Transport.Plain());
+            context.fireChannelRead(bytes);
+        } else if (handshakes.isEmpty()) {
+            bytes.release();
+            refuse(context, new Transport.Refused(false, "the client speaks TLS, and this port does not"));
+        } else {
+            beginHandshake(context, handshakes.get(), bytes);
+        }
+    }
+
+    private void beginHandshake(ChannelHandlerContext context, Handshakes limits, ByteBuf hello) {
+        Handshakes.Handshake admitted = limits.begin(context.channel()).orElse(null);
+        if (admitted == null) {
+            ReferenceCountUtil.release(hello);
+            context.close();
+            return;
+        }
+        handshake = admitted;
+        tls = newHandler.apply(admitted);
+        context.pipeline().addBefore(context.name(), null, tls);
+        context.pipeline().fireChannelRead(hello);
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (!(event instanceof SslHandshakeCompletionEvent completion) || tls == null) {
+            context.fireUserEventTriggered(event);
+        } else if (completion.isSuccess()) {
+            open(context, new Transport.Encrypted(clientCertificates(tls)));
+        } else {
+            refuse(context, new Transport.Refused(true, describe(completion.cause())));
+        }
+    }
+
+    private static List<X509Certificate> clientCertificates(SslHandler tls) {
+        try {
+            return Arrays.stream(tls.engine().getSession().getPeerCertificates())
+                    .map(X509Certificate.class::cast)
+                    .toList();
+        } catch (SSLPeerUnverifiedException none) {
+            return List.of();
+        }
+    }
+
+    /** Sanitizes the cause, because it may quote a certificate or bytes that the client has sent. */
+    private static String describe(Throwable failure) {
+        Throwable cause = Futures.rootCause(failure);
+        return failure instanceof ClosedChannelException
+                ? "the connection was closed during the handshake"
+                : Names.printable(cause.getMessage() == null ? cause.toString() : cause.getMessage());
+    }
+
+    private void open(ChannelHandlerContext context, Transport transport) {
+        if (earlyWrites != null) {
+            earlyWrites.removeAndWriteAll();
+        }
+        context.pipeline().remove(this);
+        context.flush();
+        context.fireUserEventTriggered(transport);
+    }
+
+    private void refuse(ChannelHandlerContext context, Transport.Refused refusal) {
+        if (!refused) {
+            refused = true;
+            context.fireUserEventTriggered(refusal);
+            // SslHandler sends its alert after this event, so the connection is closed by a later task.
+            BoundedAcceptor.abort(context.channel());
+        }
+    }
+
+    /** A failed handshake is reported by its event, so its exception goes no further. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (tls == null) {
+            context.fireExceptionCaught(cause);
+        } else {
+            refuse(context, new Transport.Refused(true, describe(cause)));
+        }
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext context) {
+        if (handshake != null) {
+            handshake.end();
+        }
+        if (earlyWrites != null && !earlyWrites.isEmpty()) {
+            earlyWrites.removeAndFailAll(new ClosedChannelException());
+        }
+    }
+}
