@@ -167,9 +167,7 @@ public record NodeConfig(
     }
 
     private Stream<Listener> listeners() {
-        return Stream.concat(
-                Stream.of(new Listener(Listener.DEFAULT, addresses.listen(), addresses.advertised())),
-                kafka.stream().flatMap(ports -> ports.listeners().stream()));
+        return Stream.concat(addresses.clients().stream(), kafka.stream().flatMap(ports -> ports.listeners().stream()));
     }
 
     /** Returns the definitions of all configuration keys except the internal ones. */
