@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import io.raftlog.broker.AddressFindings.Cause;
 import io.raftlog.broker.AddressFindings.Fault;
@@ -8,9 +9,11 @@ import io.raftlog.broker.NodePort.Kind;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.listener.grpc.GrpcProbe;
 import io.raftlog.broker.listener.kafka.KafkaProbe;
+import io.raftlog.broker.listener.network.TlsProbe;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.model.SecurityMode;
 import io.raftlog.peer.v1.Ping;
 import io.raftlog.protocol.Names;
 import io.raftlog.raft.PeerPort;
@@ -19,6 +22,8 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.channels.SocketChannel;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,6 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Probes the addresses that this node and the other nodes advertise, and exchanges pings with the other nodes. {@link
@@ -53,6 +59,13 @@ final class AddressCheck {
     private final NodeContext node;
     private final Consensus consensus;
     private final AddressFindings findings;
+    /** The certificate in the last ping of each other node. */
+    private final Map<Integer, ByteString> certificates = new ConcurrentHashMap<>();
+
+    /** Returns empty if the expected node is at the other end of the socket, and otherwise says who is. */
+    private interface Recognition {
+        Optional<String> mismatch(Socket socket, InetSocketAddress address) throws IOException;
+    }
 
     /** Starts serving pings. The node's listeners must be open. */
     AddressCheck(NodeContext node, Consensus consensus, Serving serving) {
@@ -62,6 +75,7 @@ final class AddressCheck {
         findings.setMembers(consensus.metadata().members());
         node.resources().add(consensus.host().peers().port().serveCalls(PING, ping -> {
             findings.onPing(ping.getNodeId(), decode(ping));
+            certificates.put(ping.getNodeId(), ping.getCertificate());
             return CompletableFuture.completedFuture(Empty.getDefaultInstance());
         }));
     }
@@ -71,22 +85,30 @@ final class AddressCheck {
         NodeConfig.Addresses addresses = config.addresses();
         int id = config.nodeId();
         var raft = new NodePort(id, Kind.RAFT, "", addresses.raftAdvertised());
-        var client = new NodePort(id, Kind.CLIENT, "", serving.address());
-        List<NodePort> own = new ArrayList<>(List.of(client));
+        List<NodePort> own = new ArrayList<>();
         Map<NodePort, NodeAddress> listen = new HashMap<>(Map.of(raft, addresses.raftListen()));
-        addresses.advertised().ifPresent(set -> listen.put(client, addresses.listen()));
-        config.kafka().stream().flatMap(kafka -> kafka.listeners().stream()).forEach(listener -> {
-            String name = listener.name().equals(NodeConfig.Listener.DEFAULT) ? "" : listener.name();
-            var port = new NodePort(
-                    id,
-                    Kind.KAFKA,
-                    name,
-                    Objects.requireNonNull(serving.kafkaAddresses().get(listener.name())));
-            own.add(port);
-            listener.advertised().ifPresent(set -> listen.put(port, listener.listen()));
-        });
+        for (Kind kind : List.of(Kind.CLIENT, Kind.KAFKA)) {
+            Map<String, NodeAddress> advertised =
+                    kind == Kind.CLIENT ? serving.clientAddresses() : serving.kafkaAddresses();
+            for (NodeConfig.Listener listener : listeners(config, kind)) {
+                var port = new NodePort(
+                        id, kind, portName(listener), Objects.requireNonNull(advertised.get(listener.name())));
+                own.add(port);
+                listener.advertised().ifPresent(set -> listen.put(port, listener.listen()));
+            }
+        }
         config.http().ifPresent(http -> own.add(new NodePort(id, Kind.HTTP, "", http)));
         return new AddressFindings(raft, serving.incarnation(), own, listen, addresses.routes());
+    }
+
+    private static List<NodeConfig.Listener> listeners(NodeConfig config, Kind kind) {
+        return kind == Kind.CLIENT
+                ? config.addresses().clients()
+                : config.kafka().map(NodeConfig.KafkaListenerConfig::listeners).orElse(List.of());
+    }
+
+    private static String portName(NodeConfig.Listener listener) {
+        return listener.name().equals(NodeConfig.Listener.DEFAULT) ? "" : listener.name();
     }
 
     /** @param admitted whether the cluster has accepted this node */
@@ -127,13 +149,51 @@ final class AddressCheck {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
-            findings.onProbe(port, probe(port, node.config().clusterId()));
+            findings.onProbe(
+                    port,
+                    node.security().mode() == SecurityMode.OPEN
+                            ? probe(port, node.config().clusterId())
+                            : probeWithoutRequest(port));
         }
         return findings.hasFailingClientPort() ? INTERVAL : CLIENT_PORT_INTERVAL;
     }
 
     /** Connects to a client or Kafka port as a client does. Returns empty if the port's node responds. */
     static Optional<Fault> probe(NodePort port, String clusterId) {
+        return probe(
+                port,
+                (socket, address) -> port.kind() == Kind.KAFKA
+                        ? KafkaProbe.mismatch(socket, clusterId, port.nodeId(), RESPONSE_TIMEOUT)
+                        : GrpcProbe.mismatch(address, clusterId, port.nodeId(), RESPONSE_TIMEOUT));
+    }
+
+    /**
+     * Probes a port of a secured cluster. A request would be refused, or reported as that of an anonymous client. So a
+     * port is recognized by its certificate, and one without TLS is only connected to.
+     */
+    private Optional<Fault> probeWithoutRequest(NodePort port) {
+        boolean hasTls = listeners(node.config(), port.kind()).stream()
+                .anyMatch(listener -> portName(listener).equals(port.name()) && listener.secured());
+        ByteString certificate = port.nodeId() == node.config().nodeId()
+                ? ownCertificate()
+                : certificates.getOrDefault(port.nodeId(), ByteString.EMPTY);
+        return probe(
+                port,
+                (socket, address) -> hasTls && !certificate.isEmpty()
+                        ? TlsProbe.mismatch(socket, port.address().host(), certificate.toByteArray(), RESPONSE_TIMEOUT)
+                        : Optional.empty());
+    }
+
+    private ByteString ownCertificate() {
+        Optional<X509Certificate> own = node.security().serverCertificate();
+        try {
+            return own.isPresent() ? ByteString.copyFrom(own.get().getEncoded()) : ByteString.EMPTY;
+        } catch (CertificateEncodingException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static Optional<Fault> probe(NodePort port, Recognition recognition) {
         // Resolve the host name before gRPC does, because gRPC logs a stack trace for each lookup that fails.
         var address =
                 new InetSocketAddress(port.address().host(), port.address().port());
@@ -145,10 +205,7 @@ final class AddressCheck {
         try (Socket socket = SocketChannel.open().socket()) {
             socket.connect(address, (int) CONNECT_TIMEOUT.toMillis());
             cause = Cause.NO_RESPONSE;
-            Optional<String> other = port.kind() == Kind.KAFKA
-                    ? KafkaProbe.mismatch(socket, clusterId, port.nodeId(), RESPONSE_TIMEOUT)
-                    : GrpcProbe.mismatch(address, clusterId, port.nodeId(), RESPONSE_TIMEOUT);
-            return other.flatMap(reason -> fault(Cause.WRONG_NODE, reason));
+            return recognition.mismatch(socket, address).flatMap(reason -> fault(Cause.WRONG_NODE, reason));
         } catch (IOException e) {
             return fault(cause, e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage());
         }
@@ -160,7 +217,10 @@ final class AddressCheck {
     }
 
     private Ping encode(Report report) {
-        Ping.Builder ping = Ping.newBuilder().setNodeId(node.config().nodeId()).setIncarnation(report.incarnation());
+        Ping.Builder ping = Ping.newBuilder()
+                .setNodeId(node.config().nodeId())
+                .setIncarnation(report.incarnation())
+                .setCertificate(ownCertificate());
         for (NodePort port : report.ports()) {
             ping.addPortsBuilder()
                     .setKind(Ping.Kind.valueOf(port.kind().name()))

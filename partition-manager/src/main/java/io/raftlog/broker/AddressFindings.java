@@ -333,18 +333,19 @@ final class AddressFindings {
     }
 
     private StatusNotice missingPort(NodePort other) {
-        boolean kafka = other.kind() == Kind.KAFKA;
+        boolean clients = other.kind() != Kind.HTTP;
         return new StatusNotice(
                 ErrorCode.LISTENER_MISSING,
                 other.label(),
                 "node " + raft.nodeId() + " has no " + other.label() + " (" + other.kind().listenKey + "), but node "
                         + other.nodeId() + " has: "
-                        + (kafka
-                                ? "Kafka clients cannot reach the partitions that it leads"
+                        + (clients
+                                ? (other.kind() == Kind.KAFKA ? "Kafka clients" : "the clients of that listener")
+                                        + " cannot reach the partitions that it leads"
                                 : "it serves no health checks and metrics"),
                 "set " + other.kind().listenKey + " on node " + raft.nodeId() + " as on node " + other.nodeId()
                         + ", and restart it",
-                kafka ? Severity.PROBLEM : Severity.WARNING);
+                clients ? Severity.PROBLEM : Severity.WARNING);
     }
 
     private Stream<NodePort> peerPorts() {

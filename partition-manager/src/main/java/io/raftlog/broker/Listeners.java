@@ -11,7 +11,6 @@ import io.raftlog.broker.listener.grpc.GrpcListener;
 import io.raftlog.broker.listener.http.HttpListener;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
 import io.raftlog.broker.listener.kafka.KafkaListener;
-import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.format.NewerCommandException;
@@ -26,8 +25,10 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.UnknownHostException;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 
 /** Starts the listeners of a node, and turns bind failures into start-up errors with a hint for the operator. */
 final class Listeners {
@@ -67,18 +68,25 @@ final class Listeners {
         }
     }
 
-    static GrpcListener clients(NodeConfig config, Api api, Handlers handlers, NodeThreads threads, NodeBudgets budgets)
+    static GrpcListener clients(
+            NodeConfig.Listener settings,
+            NodeContext node,
+            Api api,
+            Handlers handlers,
+            Optional<IntFunction<Optional<NodeAddress>>> addresses)
             throws NodeStartException {
-        NodeAddress listen = config.addresses().listen();
+        NodeConfig config = node.config();
+        NodeAddress listen = settings.listen();
         requireKnownHost(listen, ConfigKeys.LISTEN);
         try {
             return GrpcListener.start(
                     listen,
                     config.clusterId(),
                     new ClientServices(api, handlers, IN_FLIGHT_BYTES_PER_STREAM),
-                    threads.requests(),
-                    budgets,
-                    config.limits().maxIdle());
+                    node.threads().requests(),
+                    node.budgets(),
+                    config.limits().maxIdle(),
+                    addresses);
         } catch (IOException | RuntimeException e) {
             throw refusal("the client port", listen, ConfigKeys.LISTEN, e);
         }

@@ -8,7 +8,7 @@ import io.raftlog.model.NodeAddress;
  *
  * <p>Immutable.
  *
- * @param name the name of a Kafka listener; empty for the default listener and for the other kinds
+ * @param name the name of the listener; empty for the default listener and for the Raft and HTTP ports
  * @param address the advertised address. The HTTP port is not advertised, so this is its bound address
  */
 record NodePort(int nodeId, Kind kind, String name, NodeAddress address) {

@@ -63,9 +63,11 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,14 +78,14 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe.
  *
  * @param gate opened when the node is ready for requests
- * @param address the advertised address of the client listener
- * @param kafkaAddresses the advertised address of each Kafka listener, by name, in the order of the configuration
+ * @param clientAddresses the advertised address of each gRPC listener, by name, in the order of the configuration
+ * @param kafkaAddresses the same for the Kafka listeners
  * @param incarnation a random number that identifies this run of the node, so that other nodes can detect a restart
  */
 record Serving(
         ServingGate gate,
         NodeReadiness readiness,
-        NodeAddress address,
+        Map<String, NodeAddress> clientAddresses,
         Map<String, NodeAddress> kafkaAddresses,
         long incarnation) {
     private static final Logger LOG = LoggerFactory.getLogger(Serving.class);
@@ -156,20 +158,23 @@ record Serving(
         node.measure(
                 HeapShare.FETCH_SESSIONS,
                 () -> kafka.stream().mapToLong(KafkaListener::fetchSessionBytes).sum());
-        NodeAddress bound = node.resources()
-                .add(Listeners.clients(config, shared.api(), handlers, threads, node.budgets()))
-                .address();
+        Map<String, NodeAddress> clientAddresses = new LinkedHashMap<>();
+        for (NodeConfig.Listener each : config.addresses().clients()) {
+            clientAddresses.put(each.name(), startGrpc(each, node, consensus, handlers, shared));
+        }
         long incarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-        servePeers(node, storage, consensus, gate, kafkaAddresses, incarnation);
-        NodeAddress address = config.addresses().advertised().orElse(bound);
+        servePeers(node, storage, consensus, gate, clientAddresses, kafkaAddresses, incarnation);
         LOG.info(
-                "node {} serves clients at {} (bound to {}) and nodes at {}",
+                "node {} serves nodes at {}",
                 config.nodeId(),
-                address,
-                bound,
                 config.addresses().raftAdvertised());
         node.monitoring().ifPresent(monitoring -> monitoring.serve(gate, readiness, handlers, storage));
-        return new Serving(gate, readiness, address, kafkaAddresses, incarnation);
+        return new Serving(gate, readiness, clientAddresses, kafkaAddresses, incarnation);
+    }
+
+    /** The advertised address of the default gRPC listener, which is the node's address in the metadata. */
+    NodeAddress address() {
+        return Objects.requireNonNull(clientAddresses.get(NodeConfig.Listener.DEFAULT));
     }
 
     /**
@@ -181,6 +186,7 @@ record Serving(
             Storage storage,
             Consensus consensus,
             ServingGate gate,
+            Map<String, NodeAddress> clientAddresses,
             Map<String, NodeAddress> kafkaAddresses,
             long incarnation) {
         NodeConfig config = node.config();
@@ -194,6 +200,7 @@ record Serving(
                         consensus.freshness().ownVersion(),
                         leaderships(storage.replicas()),
                         kafkaAddresses,
+                        clientAddresses,
                         Format.NEWEST_LEVEL,
                         storage.state().ownProducerLimit(),
                         storage.state().fullPartitions()));
@@ -313,6 +320,24 @@ record Serving(
                         config.timing().groups(),
                         System::nanoTime),
                 new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, clock));
+    }
+
+    /** Starts a gRPC listener, and returns its advertised address. */
+    private static NodeAddress startGrpc(
+            NodeConfig.Listener settings, NodeContext node, Consensus consensus, Handlers handlers, Shared shared)
+            throws NodeStartException {
+        int self = node.config().nodeId();
+        CompletableFuture<NodeAddress> own = new CompletableFuture<>();
+        IntFunction<Optional<NodeAddress>> addressOf = id ->
+                id == self ? Optional.of(own.join()) : consensus.liveness().clientAddress(id, settings.name());
+        boolean isDefault = settings.name().equals(NodeConfig.Listener.DEFAULT);
+        NodeAddress bound = node.resources()
+                .add(Listeners.clients(
+                        settings, node, shared.api(), handlers, isDefault ? Optional.empty() : Optional.of(addressOf)))
+                .address();
+        own.complete(settings.advertised().orElse(bound));
+        LOG.info("node {} serves clients at {} (bound to {})", self, own.join(), bound);
+        return own.join();
     }
 
     private static KafkaListener startKafka(

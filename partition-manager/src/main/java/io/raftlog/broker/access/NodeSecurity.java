@@ -202,6 +202,12 @@ public final class NodeSecurity implements PeerSecurity {
         return keys.orElseThrow().serverKeyManager();
     }
 
+    /** Returns the certificate that the client ports show now; empty without keys. */
+    public Optional<X509Certificate> serverCertificate() {
+        return keys.map(NodeKeys::serverKeyManager)
+                .map(manager -> manager.getCertificateChain(manager.getServerAliases("", null)[0])[0]);
+    }
+
     /** Returns the trust manager for the certificates of clients. The node must {@link #hasKeys have keys}. */
     public X509ExtendedTrustManager trustManager() {
         return keys.orElseThrow().clientTrustManager();

@@ -94,22 +94,25 @@ final class HeartbeatReceiver implements AutoCloseable {
         heartbeat
                 .getLeadershipsList()
                 .forEach(led -> epochs.put(Protos.partitionId(led.getPartition()), led.getEpoch()));
-        Map<String, NodeAddress> kafkaAddresses = new HashMap<>();
-        heartbeat
-                .getKafkaAddressesMap()
-                .forEach((name, address) -> kafkaAddresses.put(name, NodeAddress.parse(address)));
         return new PeerLinks.Beat(
                 heartbeat.getIncarnation(),
                 heartbeat.getTakesNoRecords(),
                 heartbeat.getTimeMs(),
                 heartbeat.getMetadataVersion(),
                 new ReportedLeaders.Report(first, epochs),
-                kafkaAddresses,
+                addresses(heartbeat.getKafkaAddressesMap()),
+                addresses(heartbeat.getClientAddressesMap()),
                 heartbeat.getNewestLevel(),
                 heartbeat.getProducerLimit(),
                 heartbeat.getFullPartitionsList().stream()
                         .map(Protos::partitionId)
                         .collect(Collectors.toSet()));
+    }
+
+    private static Map<String, NodeAddress> addresses(Map<String, String> byListener) {
+        Map<String, NodeAddress> addresses = new HashMap<>();
+        byListener.forEach((name, address) -> addresses.put(name, NodeAddress.parse(address)));
+        return addresses;
     }
 
     @Override

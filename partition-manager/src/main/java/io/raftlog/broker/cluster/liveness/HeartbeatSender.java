@@ -71,6 +71,7 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
                 .setProducerLimit(beat.producerLimit());
         beat.fullPartitions().forEach(partition -> heartbeat.addFullPartitions(Protos.partitionId(partition)));
         beat.kafkaAddresses().forEach((name, address) -> heartbeat.putKafkaAddresses(name, address.toString()));
+        beat.clientAddresses().forEach((name, address) -> heartbeat.putClientAddresses(name, address.toString()));
         Map<PartitionId, Integer> epochs = beat.leads().epochs();
         epochs.forEach((partition, epoch) -> {
             if (!epoch.equals(reported.get(partition))) {

@@ -163,6 +163,15 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
                         .map(beat -> beat.kafkaAddresses().get(listener));
     }
 
+    /**
+     * Returns the advertised address of another node's gRPC listener, also if the node is suspected; empty if it has
+     * sent no heartbeat since this node started, or has no such listener.
+     */
+    public Optional<NodeAddress> clientAddress(int node, String listener) {
+        return Optional.ofNullable(lastBeats.get(node))
+                .map(beat -> beat.clientAddresses().get(listener));
+    }
+
     /** The highest cluster level that another node supports; 0 if it is suspected or has sent no heartbeat yet. */
     public int newestLevel(int node) {
         PeerLinks.Beat last = lastBeats.get(node);

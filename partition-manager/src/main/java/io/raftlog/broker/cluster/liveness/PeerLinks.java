@@ -22,6 +22,7 @@ public interface PeerLinks extends AutoCloseable {
      * @param metadataVersion the version of the node's metadata
      * @param leads the partitions that the node leads
      * @param kafkaAddresses the advertised address of each of the node's Kafka listeners, by name
+     * @param clientAddresses the same for the node's gRPC listeners
      * @param newestLevel the highest cluster level that the node supports
      * @param producerLimit how many producers the node can track per partition
      * @param fullPartitions the partitions whose replica on the node has no room for the marker of another transaction
@@ -33,6 +34,7 @@ public interface PeerLinks extends AutoCloseable {
             long metadataVersion,
             ReportedLeaders.Report leads,
             Map<String, NodeAddress> kafkaAddresses,
+            Map<String, NodeAddress> clientAddresses,
             int newestLevel,
             int producerLimit,
             Set<PartitionId> fullPartitions) {}

@@ -20,8 +20,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 
 /**
  * The gRPC server for clients.
@@ -68,6 +70,7 @@ public final class GrpcListener implements AutoCloseable {
      * @param services serve clients; each of their requests passes the {@link Api}
      * @param executor runs the handlers
      * @param maxIdle a connection without any call is closed after this time; an open produce stream is a call
+     * @param addresses finds a node's address on a named listener; empty for the default listener
      * @throws IOException if the address cannot be bound
      */
     public static GrpcListener start(
@@ -76,7 +79,8 @@ public final class GrpcListener implements AutoCloseable {
             ClientServices services,
             Executor executor,
             NodeBudgets budgets,
-            Duration maxIdle)
+            Duration maxIdle,
+            Optional<IntFunction<Optional<NodeAddress>>> addresses)
             throws IOException {
         CallerErrorLogFilter.install();
         GrpcEndpoints endpoints = services.bind(executor);
@@ -87,8 +91,9 @@ public final class GrpcListener implements AutoCloseable {
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-network", true), NioIoHandler.newFactory());
         try {
-            Server server = limits.install(builder(listen, executor, network))
-                    .callExecutor(new ServerCallExecutorSupplier() {
+            NettyServerBuilder builder = limits.install(builder(listen, executor, network));
+            addresses.map(ListenerAddresses::new).ifPresent(builder::intercept);
+            Server server = builder.callExecutor(new ServerCallExecutorSupplier() {
                         @Override
                         public <Q, R> Executor getExecutor(ServerCall<Q, R> call, Metadata headers) {
                             return endpoints.executorOf(call);

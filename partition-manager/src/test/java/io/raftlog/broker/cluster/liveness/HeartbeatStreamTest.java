@@ -57,6 +57,7 @@ class HeartbeatStreamTest {
                                 metadataVersion.get(),
                                 new ReportedLeaders.Report(true, leads),
                                 Map.of(),
+                                Map.of(),
                                 1,
                                 77,
                                 Set.of(FULL))));

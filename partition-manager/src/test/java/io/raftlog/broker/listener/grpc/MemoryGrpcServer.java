@@ -17,6 +17,7 @@ import io.raftlog.protocol.v1.PartitionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -51,7 +52,13 @@ final class MemoryGrpcServer implements AutoCloseable {
         var services =
                 new ClientServices(new Api(authorizer, node.gate, meter), node.handlers(groups), maxBytesPerStream);
         listener = GrpcListener.start(
-                new NodeAddress("127.0.0.1", 0), "c", services, executor, node.budgets, Duration.ofMinutes(10));
+                new NodeAddress("127.0.0.1", 0),
+                "c",
+                services,
+                executor,
+                node.budgets,
+                Duration.ofMinutes(10),
+                Optional.empty());
         channel = NettyChannelBuilder.forAddress("127.0.0.1", port())
                 .usePlaintext()
                 .build();

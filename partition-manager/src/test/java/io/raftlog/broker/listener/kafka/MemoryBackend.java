@@ -86,6 +86,7 @@ final class MemoryBackend {
                         1,
                         new ReportedLeaders.Report(true, Map.of()),
                         Map.of(NodeConfig.Listener.DEFAULT, new NodeAddress("127.0.0.1", 9093)),
+                        Map.of(),
                         1,
                         Integer.MAX_VALUE,
                         Set.of()));
