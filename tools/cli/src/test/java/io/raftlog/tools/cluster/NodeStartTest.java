@@ -77,10 +77,11 @@ class NodeStartTest {
             List<ClusterState.Member> nodes = directory.read().orElseThrow().nodes();
             List<LocalCluster.NodeReady> ready = new ArrayList<>();
 
-            new ReadinessWaiter(directory, others.clusterId(), nodes).await(Duration.ofMinutes(1), ready::add);
+            new ReadinessWaiter(directory, others.clientConfig(), nodes).await(Duration.ofMinutes(1), ready::add);
             assertThat(ready).hasSize(1);
 
-            assertThatThrownBy(() -> new ReadinessWaiter(directory, "local-ours", nodes)
+            assertThatThrownBy(() -> new ReadinessWaiter(
+                                    directory, others.clientConfig().withClusterId("local-ours"), nodes)
                             .await(Duration.ofSeconds(2), ready::add))
                     .isInstanceOfSatisfying(
                             LocalClusterException.class,

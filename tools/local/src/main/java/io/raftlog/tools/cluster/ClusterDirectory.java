@@ -190,6 +190,9 @@ final class ClusterDirectory {
             for (ClusterState.Member node : state.nodes()) {
                 FileTree.delete(node(node.id()));
             }
+            for (Path file : new LocalKeys(root).files()) {
+                Files.deleteIfExists(file);
+            }
             Files.deleteIfExists(root.resolve(LOCK_FILE));
             // The state file is deleted last, so that an interrupted deletion can be repeated.
             Files.deleteIfExists(root.resolve(STATE_FILE));

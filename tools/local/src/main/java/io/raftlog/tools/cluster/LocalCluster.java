@@ -44,9 +44,15 @@ public final class LocalCluster implements AutoCloseable {
      * @param firstPort where the search for free ports begins
      * @param config configuration keys of all nodes
      * @param locations the locations of the nodes that do not run on the loopback interface, by node id
+     * @param secure whether the cluster has {@linkplain LocalCluster#keys keys}, and requires TLS and logins
      */
-    public record Layout(int nodes, int firstPort, Map<String, String> config, Map<Integer, NodeLocation> locations) {
-        public static final Layout DEFAULT = new Layout(3, 9401, Map.of(), Map.of());
+    public record Layout(
+            int nodes,
+            int firstPort,
+            Map<String, String> config,
+            Map<Integer, NodeLocation> locations,
+            boolean secure) {
+        public static final Layout DEFAULT = new Layout(3, 9401, Map.of(), Map.of(), false);
 
         public Layout {
             if (nodes < 1 || nodes > ClusterPlan.MAX_NODES) {
@@ -57,19 +63,23 @@ public final class LocalCluster implements AutoCloseable {
         }
 
         public Layout withNodes(int count) {
-            return new Layout(count, firstPort, config, locations);
+            return new Layout(count, firstPort, config, locations, secure);
         }
 
         public Layout withFirstPort(int port) {
-            return new Layout(nodes, port, config, locations);
+            return new Layout(nodes, port, config, locations, secure);
         }
 
         public Layout withConfig(Map<String, String> keys) {
-            return new Layout(nodes, firstPort, keys, locations);
+            return new Layout(nodes, firstPort, keys, locations, secure);
         }
 
         public Layout withLocations(Map<Integer, NodeLocation> others) {
-            return new Layout(nodes, firstPort, config, others);
+            return new Layout(nodes, firstPort, config, others, secure);
+        }
+
+        public Layout withSecure(boolean secured) {
+            return new Layout(nodes, firstPort, config, locations, secured);
         }
     }
 
@@ -133,7 +143,12 @@ public final class LocalCluster implements AutoCloseable {
                         directory.root() + " is not empty: " + foreign.get(0).getFileName() + " is in it",
                         "use an empty or new directory: --data DIR");
             }
-            directory.write(ClusterPlan.of(layout));
+            ClusterState state = ClusterPlan.of(layout);
+            if (layout.secure()) {
+                // The keys precede the state file, so an interrupted creation leaves no cluster that is open to all.
+                new LocalKeys(directory.root()).create();
+            }
+            directory.write(state);
         }
         return new LocalCluster(directory);
     }
@@ -174,10 +189,32 @@ public final class LocalCluster implements AutoCloseable {
 
     /**
      * A client configuration with the cluster id, so that the client refuses to talk to another cluster on the same
-     * ports.
+     * ports. On a secured cluster the client is the admin.
      */
     public ClientConfig clientConfig() {
-        return ClientConfig.of(addresses()).withClusterId(clusterId());
+        return clientConfig(addresses());
+    }
+
+    private ClientConfig clientConfig(List<NodeAddress> nodes) {
+        ClientConfig config = ClientConfig.of(nodes).withClusterId(clusterId());
+        return keys().map(keys -> keys.asAdmin(config)).orElse(config);
+    }
+
+    /** The keys of a secured cluster. Its files for clients are written whenever nodes start. */
+    public Optional<LocalKeys> keys() {
+        return LocalKeys.in(root());
+    }
+
+    /**
+     * Creates keys for a cluster that has none. Each node uses them from its next start on. A cluster that has run
+     * before stays in the security mode {@code open}.
+     */
+    public void createKeys() {
+        try (ClusterDirectory.Lock lock = lock()) {
+            if (keys().isEmpty()) {
+                new LocalKeys(root()).create();
+            }
+        }
     }
 
     public List<NodeReport> nodes() {
@@ -367,6 +404,7 @@ public final class LocalCluster implements AutoCloseable {
      */
     private void startNodes(List<Integer> ids, Duration timeout, Consumer<NodeReady> progress) {
         requireFreePorts(ids.stream().map(directory::member).toList());
+        keys().ifPresent(keys -> keys.writeClientFiles(kafkaServers()));
         List<ClusterState.Member> started = new ArrayList<>();
         try {
             for (int id : ids) {
@@ -379,7 +417,11 @@ public final class LocalCluster implements AutoCloseable {
                 started.add(node);
                 directory.write(directory.state().with(node));
             }
-            new ReadinessWaiter(directory, directory.state().clusterId(), started).await(timeout, progress);
+            if (!started.isEmpty()) {
+                List<NodeAddress> addresses =
+                        started.stream().map(ClusterState.Member::address).toList();
+                new ReadinessWaiter(directory, clientConfig(addresses), started).await(timeout, progress);
+            }
         } catch (RuntimeException e) {
             stopNodes(started);
             throw e;

@@ -52,6 +52,10 @@ final class NodeProcess {
         config.setProperty("auto.create.topics.enable", "true");
         cluster.config().forEach(config::setProperty);
         node.config().forEach(config::setProperty);
+        LocalKeys.in(directory.root()).ifPresent(keys -> {
+            config.setProperty("security.file", keys.clusterFile().toString());
+            config.merge("security.superusers", LocalKeys.USER, (others, own) -> others + "," + own);
+        });
         config.setProperty("cluster.id", cluster.clusterId());
         config.setProperty("node.id", Integer.toString(node.id()));
         config.setProperty("data.dir", directory.data(node.id()).toString());

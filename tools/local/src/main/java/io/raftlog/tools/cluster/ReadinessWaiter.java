@@ -44,7 +44,7 @@ final class ReadinessWaiter {
     private static final int RESPONDS = 2;
 
     private final ClusterDirectory directory;
-    private final String clusterId;
+    private final ClientConfig config;
     private final List<ClusterState.Member> pending;
     private final long startNanos = System.nanoTime();
     /** The number of milestones that each node has reached, by node id. */
@@ -52,9 +52,10 @@ final class ReadinessWaiter {
 
     private final Map<Integer, Long> metadataVersions = new HashMap<>();
 
-    ReadinessWaiter(ClusterDirectory directory, String clusterId, List<ClusterState.Member> started) {
+    /** @param config connects to the started nodes */
+    ReadinessWaiter(ClusterDirectory directory, ClientConfig config, List<ClusterState.Member> started) {
         this.directory = directory;
-        this.clusterId = clusterId;
+        this.config = config.withClientId("raftlog-local").withRequestTimeout(REQUEST_TIMEOUT);
         this.pending = new ArrayList<>(started);
     }
 
@@ -113,11 +114,7 @@ final class ReadinessWaiter {
 
     private @Nullable RaftlogClient tryConnect() {
         try {
-            return RaftlogClient.connect(ClientConfig.of(
-                            pending.stream().map(ClusterState.Member::address).toList())
-                    .withClientId("raftlog-local")
-                    .withClusterId(clusterId)
-                    .withRequestTimeout(REQUEST_TIMEOUT));
+            return RaftlogClient.connect(config);
         } catch (RaftlogException e) {
             // No node is listening yet.
             return null;

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param state {@code running} if all nodes run, {@code stopped} if none does, else {@code degraded}
  * @param kafkaServers the bootstrap servers for Kafka's clients
+ * @param kafkaConfigFile the file with the settings that Kafka's Java clients need; null if the cluster is not secured
  */
 record LocalClusterView(
         String clusterId,
@@ -18,6 +19,7 @@ record LocalClusterView(
         String state,
         String bootstrapServers,
         String kafkaServers,
+        @Nullable String kafkaConfigFile,
         List<Node> nodes) {
 
     /**
@@ -61,6 +63,7 @@ record LocalClusterView(
                 state,
                 cluster.bootstrapServers(),
                 cluster.kafkaServers(),
+                cluster.keys().map(keys -> keys.kafkaConfigFile().toString()).orElse(null),
                 nodes);
     }
 }

@@ -59,7 +59,8 @@ public final class LocalCommand {
 
         static List<String> lines(LocalClusterView view) {
             List<String> lines = new ArrayList<>();
-            lines.add(view.clusterId() + "   " + view.state() + "   " + view.directory());
+            lines.add(view.clusterId() + "   " + view.state() + (view.kafkaConfigFile() == null ? "" : ", secured")
+                    + "   " + view.directory());
             Table table = new Table("NODE", "STATE", "PID", "ADDRESS", "LOG");
             view.nodes()
                     .forEach(node -> table.row(

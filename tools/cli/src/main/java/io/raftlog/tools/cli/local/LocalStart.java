@@ -5,6 +5,7 @@ import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ErrorReport;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.LocalKeys;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +30,13 @@ final class LocalStart extends LocalSubcommand {
 
     @Option(names = "--fresh", description = "Stop and delete the existing cluster first.")
     boolean fresh;
+
+    @Option(
+            names = "--secure",
+            description =
+                    "Create keys for a new cluster, so that it requires TLS, logins and permissions. Later commands"
+                            + " in this directory find the keys, and act as the admin.")
+    boolean secure;
 
     @Option(
             names = "--set",
@@ -74,11 +82,21 @@ final class LocalStart extends LocalSubcommand {
         if (output().format().isText()) {
             output().print(cluster, it -> alreadyRunning ? nodeLines(it) : List.of(readyLine(took)));
             say("  Kafka clients: " + cluster.kafkaServers() + " (topics are created on first use)");
+            cluster.keys().ifPresent(this::sayHowToLogIn);
             say("  next:  raftlog topic create orders     raftlog local status     raftlog local kill 2");
         } else {
             output().print(LocalClusterView.of(cluster), it -> List.of());
         }
         return ExitCode.OK;
+    }
+
+    private void sayHowToLogIn(LocalKeys keys) {
+        say("  They need TLS and a login. As the superuser " + LocalKeys.USER + ":");
+        say("    Java:  --command-config " + shown(keys.kafkaConfigFile()));
+        say("    kcat:  -F " + shown(keys.librdkafkaConfigFile()));
+        say("  As a user of your own:");
+        say("    raftlog user create shop --writes orders --reads orders --group shop");
+        say("    raftlog user config shop --for java");
     }
 
     private void start(LocalCluster cluster, boolean isNew) {
@@ -101,6 +119,11 @@ final class LocalStart extends LocalSubcommand {
                             + cluster.addresses().size() + " nodes, not " + nodes,
                     "leave --nodes out, or replace the cluster with --fresh, or use another directory with --data DIR");
         }
+        if (secure && cluster.keys().isEmpty()) {
+            throw CommandFailure.usage(
+                    "the cluster in " + shownDirectory() + " was created without --secure",
+                    "replace it and its data with --fresh, or use another directory with --data DIR");
+        }
         if (firstPort != null) {
             cluster.reassignPortsIfInUse(firstPort);
         }
@@ -118,7 +141,8 @@ final class LocalStart extends LocalSubcommand {
                     LocalCluster.Layout.DEFAULT
                             .withNodes(count)
                             .withFirstPort(firstPort == null ? LocalCluster.Layout.DEFAULT.firstPort() : firstPort)
-                            .withConfig(config));
+                            .withConfig(config)
+                            .withSecure(secure));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }

@@ -24,7 +24,11 @@ public abstract class LocalSubcommand extends Subcommand {
 
     /** The cluster's directory for messages: a relative path if it is inside the working directory. */
     final String shownDirectory() {
-        Path absolute = dataDirectory().normalize();
+        return shown(dataDirectory());
+    }
+
+    final String shown(Path path) {
+        Path absolute = path.normalize();
         return absolute.startsWith(stdio().directory())
                 ? stdio().directory().relativize(absolute).toString()
                 : absolute.toString();
