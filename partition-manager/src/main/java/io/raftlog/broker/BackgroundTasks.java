@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.access.FirstAdmin;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.leadership.LeaderBalancer;
@@ -14,6 +15,7 @@ import io.raftlog.broker.cluster.placement.Registration;
 import io.raftlog.broker.cluster.placement.ReplicaMover;
 import io.raftlog.broker.cluster.placement.ReplicaReconciler;
 import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.ReplicaCapacity;
@@ -22,8 +24,10 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.partition.LocalPartition;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -57,7 +61,8 @@ final class BackgroundTasks implements AutoCloseable {
     private final PeriodicTask noticeLogTask;
     private final PeriodicTask levelTask;
 
-    BackgroundTasks(NodeContext node, Storage storage, Consensus consensus, Serving serving, LogMaintenance logs) {
+    BackgroundTasks(NodeContext node, Storage storage, Consensus consensus, Serving serving, LogMaintenance logs)
+            throws NodeStartException {
         NodeConfig config = node.config();
         int nodeId = config.nodeId();
         RaftGroups groups = consensus.groups();
@@ -127,7 +132,9 @@ final class BackgroundTasks implements AutoCloseable {
         this.moverTask = node.tasks().create("replica-mover", () -> mover.run(images.latest()));
     }
 
-    private static Registration registration(NodeContext node, Storage storage, Consensus consensus, Serving serving) {
+    private static Registration registration(NodeContext node, Storage storage, Consensus consensus, Serving serving)
+            throws NodeStartException {
+        Optional<Path> passwordFile = node.config().adminPasswordFile();
         NodeConfig config = node.config();
         UUID metadataGroupId = consensus.metadata().groupId();
         MetadataReplica replica = new MetadataReplica(
@@ -150,7 +157,8 @@ final class BackgroundTasks implements AutoCloseable {
                 consensus.metadata(),
                 node.images(),
                 MetadataGroup.TIMEOUT,
-                node.security()::startsEnforcing);
+                node.security()::startsEnforcing,
+                passwordFile.isPresent() ? Optional.of(FirstAdmin.command(passwordFile.get())) : Optional.empty());
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.raftlog.metadata;
 
 import io.raftlog.format.Format;
+import io.raftlog.metadata.access.AccessRules;
 import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.Command;
@@ -36,6 +37,8 @@ public final class ForwardedCommands {
             case REGISTER_NODE -> validate(MetadataCodec.fromProto(command.getRegisterNode()), nodeId);
             case MEMBERSHIP -> validate(command.getMembership(), nodeId);
             case CHANGE_TRANSACTIONS -> validate(command.getChangeTransactions());
+            case ACCESS ->
+                AccessRules.check(command.getAccess()).ifPresent(refusal -> require(false, refusal.message()));
             case OPEN_GROUP_LOG, APPEND_GROUP_RECORDS ->
                 throw new IllegalArgumentException("only the leader's group coordinator writes the group log");
             default -> {}

@@ -21,6 +21,9 @@ public final class LatestMetadata {
     private final SortedMap<Long, List<CompletableFuture<MetadataImage>>> waiting = new TreeMap<>();
     private final List<Runnable> transactionListeners = new CopyOnWriteArrayList<>();
     private volatile MetadataImage latest = MetadataImage.EMPTY;
+    /** The version of the last image that all listeners have seen. Guarded by {@link #waiting}. */
+    private long announced;
+
     private volatile Transactions transactions = new Transactions(List.of());
 
     public MetadataImage latest() {
@@ -47,12 +50,16 @@ public final class LatestMetadata {
         transactionListeners.forEach(Runnable::run);
     }
 
-    /** Completes, on the apply thread, with the first image of at least this version. */
+    /**
+     * Completes, on the apply thread, with the first image of at least this version, once the listeners have seen it. A caller that gives up must fail
+     * the future, for example with a timeout, so that it is released.
+     */
     public CompletableFuture<MetadataImage> atLeast(long version) {
         CompletableFuture<MetadataImage> future = new CompletableFuture<>();
         synchronized (waiting) {
-            if (latest.version() < version) {
+            if (announced < version) {
                 waiting.computeIfAbsent(version, key -> new ArrayList<>()).add(future);
+                future.exceptionally(failure -> release(version));
                 return future;
             }
         }
@@ -60,15 +67,26 @@ public final class LatestMetadata {
         return future;
     }
 
+    private MetadataImage release(long version) {
+        synchronized (waiting) {
+            waiting.computeIfPresent(version, (key, futures) -> {
+                futures.removeIf(CompletableFuture::isDone);
+                return futures.isEmpty() ? null : futures;
+            });
+        }
+        return latest;
+    }
+
     void publish(MetadataImage image) {
+        latest = image;
+        listeners.forEach(listener -> listener.accept(image));
         List<CompletableFuture<MetadataImage>> reached = new ArrayList<>();
         synchronized (waiting) {
-            latest = image;
+            announced = image.version();
             Map<Long, List<CompletableFuture<MetadataImage>>> due = waiting.headMap(image.version() + 1);
             due.values().forEach(reached::addAll);
             due.clear();
         }
         reached.forEach(future -> future.complete(image));
-        listeners.forEach(listener -> listener.accept(image));
     }
 }

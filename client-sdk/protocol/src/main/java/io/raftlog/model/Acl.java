@@ -88,4 +88,11 @@ public record Acl(
     public int compareTo(Acl other) {
         return ORDER.compare(this, other);
     }
+
+    /** Returns the rule in the form {@code ALLOW User:shop from * to WRITE TOPIC PREFIXED "orders."}. */
+    @Override
+    public String toString() {
+        return permissionType + " " + principal + " from " + host + " to " + operation + " " + resourceType + " "
+                + patternType + " \"" + resourceName + "\"";
+    }
 }

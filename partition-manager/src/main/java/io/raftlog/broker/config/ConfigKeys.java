@@ -28,6 +28,7 @@ public final class ConfigKeys {
     static final String LISTENER_SECURITY = "listener.<name>.security";
 
     public static final String HTTP_LISTEN = "http.listen";
+    public static final String ADMIN_PASSWORD_FILE = "security.admin.password.file";
     static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
     public static final String RAFT_LISTEN = "raft.listen";
     public static final String RAFT_ADVERTISED = "raft.advertised";
@@ -159,6 +160,14 @@ public final class ConfigKeys {
                     MEDIUM,
                     "Whether a topic is created when a Kafka client requests one that does not exist. A typo then creates"
                             + " a topic.")
+            .define(
+                    ADMIN_PASSWORD_FILE,
+                    STRING,
+                    "",
+                    MEDIUM,
+                    "File with a password. If the cluster has never had a user, the node creates the user admin with it"
+                            + " and allows that user everything. A later change of the file has no effect. Empty: no"
+                            + " user is created.")
             .define(
                     HTTP_LISTEN,
                     STRING,

@@ -42,6 +42,7 @@ public record NodeConfig(
         Optional<KafkaListenerConfig> kafka,
         Optional<NodeAddress> http,
         TlsSettings tls,
+        Optional<Path> adminPasswordFile,
         List<RaftMember> foundingNodes,
         TopicDefaults topicDefaults,
         Storage storage,
@@ -238,11 +239,14 @@ public record NodeConfig(
             return new NodeConfig(
                     text(ConfigKeys.CLUSTER_ID),
                     number(ConfigKeys.NODE_ID),
-                    dataDirectory(),
+                    path(ConfigKeys.DATA_DIR),
                     addresses.addresses(),
                     kafka(addresses),
                     addresses.address(ConfigKeys.HTTP_LISTEN),
                     TlsSettings.parse(settings),
+                    text(ConfigKeys.ADMIN_PASSWORD_FILE).isEmpty()
+                            ? Optional.empty()
+                            : Optional.of(path(ConfigKeys.ADMIN_PASSWORD_FILE)),
                     founding,
                     new TopicDefaults(
                             number(ConfigKeys.DEFAULT_PARTITIONS), number(ConfigKeys.DEFAULT_REPLICATION_FACTOR)),
@@ -341,11 +345,11 @@ public record NodeConfig(
                     number(ConfigKeys.PARTITION_MAX_PRODUCERS));
         }
 
-        private Path dataDirectory() throws NodeStartException {
+        private Path path(String key) throws NodeStartException {
             try {
-                return Path.of(text(ConfigKeys.DATA_DIR)).toAbsolutePath().normalize();
+                return Path.of(text(key)).toAbsolutePath().normalize();
             } catch (InvalidPathException e) {
-                throw broken(place(ConfigKeys.DATA_DIR) + e.getMessage(), "set " + ConfigKeys.DATA_DIR + " to a path");
+                throw broken(place(key) + e.getMessage(), "set " + key + " to a path");
             }
         }
 

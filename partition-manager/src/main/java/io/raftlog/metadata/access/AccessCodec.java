@@ -36,6 +36,19 @@ public final class AccessCodec {
                 .toList();
     }
 
+    /** Lists for an operator what was made in the mode {@code open}. */
+    public static io.raftlog.protocol.v1.Unconfirmed unconfirmed(AccessImage image) {
+        return io.raftlog.protocol.v1.Unconfirmed.newBuilder()
+                .setRevision(image.revision())
+                .addAllUsers(image.unconfirmed().users())
+                .addAllAcls(SecurityProtos.aclsToProto(image.unconfirmed().acls()))
+                .addAllQuotas(image.quotas().values().stream()
+                        .filter(quota -> image.unconfirmed().quotas().contains(quota.entity()))
+                        .map(SecurityProtos::toProto)
+                        .toList())
+                .build();
+    }
+
     public static SnapshotAccess encode(AccessImage image) {
         var snapshot = SnapshotAccess.newBuilder()
                 .setRevision(image.revision())

@@ -21,7 +21,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /**
  * Decides one {@link ChangeAccess} command on a mutable copy of an {@link AccessImage}. Readers only ever see the
@@ -81,7 +80,9 @@ public final class AccessDraft {
                     "the cluster has changed to the mode " + mode.label() + " during this request",
                     "try again"));
         }
-        return change().or(() -> checkCount("users", users.size(), AccessRules.MAX_USERS, "raftlog user list"))
+        return AccessRules.check(command)
+                .or(this::change)
+                .or(() -> checkCount("users", users.size(), AccessRules.MAX_USERS, "raftlog user list"))
                 .or(() -> checkCount("ACLs", acls.size(), AccessRules.MAX_ACLS, "raftlog acl list"))
                 .or(() -> checkCount("quotas", quotas.size(), AccessRules.MAX_QUOTAS, "raftlog quota list"));
     }
@@ -109,10 +110,7 @@ public final class AccessDraft {
             case ALTER_USER -> alterUser(command.getAlterUser());
             case ALTER_CREDENTIALS -> alterCredentials(command.getAlterCredentials());
             case DELETE_USER -> deleteUser(command.getDeleteUser());
-            case ALTER_ACLS ->
-                alterAcls(
-                        SecurityProtos.aclsFromProto(command.getAlterAcls().getAddList()),
-                        SecurityProtos.aclsFromProto(command.getAlterAcls().getRemoveList()));
+            case ALTER_ACLS -> alterAcls(command.getAlterAcls());
             case ALTER_QUOTA -> alterQuota(command.getAlterQuota());
             case SET_MODE -> setMode(command.getSetMode());
             case START_ENFORCING -> {
@@ -131,8 +129,9 @@ public final class AccessDraft {
                     "user \"" + name + "\" exists already",
                     "to change its password: raftlog user password " + Names.shellWord(name)));
         }
-        return put(new User(name, SecurityProtos.credentialsFromProto(change.getCredentialsList()), version))
-                .or(() -> alterAcls(SecurityProtos.aclsFromProto(change.getAclsList()), List.of()));
+        put(new User(name, SecurityProtos.credentialsFromProto(change.getCredentialsList()), version));
+        SecurityProtos.aclsFromProto(change.getAclsList()).forEach(this::add);
+        return Optional.empty();
     }
 
     private Optional<Refusal> alterUser(ChangeAccess.AlterUser change) {
@@ -140,12 +139,13 @@ public final class AccessDraft {
         if (user == null) {
             return unknownUser(change.getName());
         }
-        return put(new User(
+        put(new User(
                 user.name(),
                 change.getCredentialsCount() == 0
                         ? user.credentials()
                         : SecurityProtos.credentialsFromProto(change.getCredentialsList()),
                 change.getDisconnect() ? version : user.sessionEpoch()));
+        return Optional.empty();
     }
 
     /** As in Kafka, the ACLs of a user stay when its last credential is deleted. */
@@ -157,7 +157,7 @@ public final class AccessDraft {
             if (!credentials.removeIf(credential -> credential.mechanism() == mechanism)) {
                 return Optional.of(Refusal.of(
                         ErrorCode.UNKNOWN_USER,
-                        "user \"" + Names.printable(name) + "\" has no credential for " + mechanism.mechanismName()));
+                        "user \"" + name + "\" has no credential for " + mechanism.mechanismName()));
             }
         }
         List<ScramCredential> upserts = SecurityProtos.credentialsFromProto(change.getUpsertList());
@@ -165,9 +165,10 @@ public final class AccessDraft {
         credentials.addAll(upserts);
         if (credentials.isEmpty()) {
             remove(name);
-            return Optional.empty();
+        } else {
+            put(new User(name, credentials, user.sessionEpoch()));
         }
-        return put(new User(name, credentials, user.sessionEpoch()));
+        return Optional.empty();
     }
 
     /**
@@ -183,12 +184,11 @@ public final class AccessDraft {
         return Optional.empty();
     }
 
-    private Optional<Refusal> put(User user) {
+    private void put(User user) {
         users.put(user.name(), user);
         if (command.getUnchecked()) {
             unconfirmedUsers.add(user.name());
         }
-        return AccessRules.checkUserName(user.name()).or(() -> AccessRules.checkCredentials(user.credentials()));
     }
 
     private void remove(String user) {
@@ -201,22 +201,20 @@ public final class AccessDraft {
         unconfirmedAcls.remove(acl);
     }
 
-    private Optional<Refusal> alterAcls(List<Acl> add, List<Acl> remove) {
-        remove.forEach(this::remove);
-        for (Acl acl : add) {
-            if (acls.add(acl) && command.getUnchecked()) {
-                unconfirmedAcls.add(acl);
-            }
+    private void add(Acl acl) {
+        if (acls.add(acl) && command.getUnchecked()) {
+            unconfirmedAcls.add(acl);
         }
-        return AccessRules.checkChange(
-                Stream.concat(add.stream(), remove.stream()).toList());
+    }
+
+    private Optional<Refusal> alterAcls(ChangeAccess.AlterAcls change) {
+        SecurityProtos.aclsFromProto(change.getRemoveList()).forEach(this::remove);
+        SecurityProtos.aclsFromProto(change.getAddList()).forEach(this::add);
+        return Optional.empty();
     }
 
     private Optional<Refusal> alterQuota(ChangeAccess.AlterQuota change) {
         QuotaEntity entity = SecurityProtos.fromProto(change.getEntity());
-        if (change.getProducerByteRate() < 0 || change.getConsumerByteRate() < 0) {
-            return Optional.of(Refusal.of(ErrorCode.INVALID_REQUEST, "a byte rate must not be negative"));
-        }
         Quota old = quotas.getOrDefault(entity, new Quota(entity, 0, 0));
         var quota = new Quota(
                 entity,
@@ -231,7 +229,7 @@ public final class AccessDraft {
                 unconfirmedQuotas.add(entity);
             }
         }
-        return AccessRules.check(entity);
+        return Optional.empty();
     }
 
     private Optional<Refusal> setMode(ChangeAccess.SetMode change) {
@@ -260,9 +258,7 @@ public final class AccessDraft {
 
     private static Optional<Refusal> unknownUser(String name) {
         return Optional.of(new Refusal(
-                ErrorCode.UNKNOWN_USER,
-                "there is no user \"" + Names.printable(name) + "\"",
-                "list the users: raftlog user list"));
+                ErrorCode.UNKNOWN_USER, "there is no user \"" + name + "\"", "list the users: raftlog user list"));
     }
 
     private static Optional<Refusal> checkCount(String what, int count, int max, String listCommand) {

@@ -2,16 +2,19 @@ package io.raftlog.metadata.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.model.Acl;
 import io.raftlog.model.QuotaEntity;
 import io.raftlog.model.ScramCredential;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.SecurityProtos;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Validates users, ACLs and quotas. Each method returns a refusal, or empty if its argument is valid.
@@ -33,6 +36,62 @@ public final class AccessRules {
     private static final Set<String> RESERVED_USERS = Set.of(Acl.WILDCARD, "ANONYMOUS");
 
     private AccessRules() {}
+
+    /**
+     * Makes all checks that do not depend on the state.
+     *
+     * @param command has passed {@link AccessCodec#validate}
+     */
+    public static Optional<Refusal> check(ChangeAccess command) {
+        return switch (command.getChangeCase()) {
+            case CREATE_USER -> {
+                ChangeAccess.CreateUser create = command.getCreateUser();
+                yield checkUser(create.getName(), create.getCredentialsList())
+                        .or(() -> checkAcls(create.getAclsList(), List.of()));
+            }
+            case ALTER_USER ->
+                checkUser(
+                        command.getAlterUser().getName(), command.getAlterUser().getCredentialsList());
+            case ALTER_CREDENTIALS -> check(command.getAlterCredentials());
+            case DELETE_USER -> checkUserName(command.getDeleteUser());
+            case ALTER_ACLS ->
+                checkAcls(
+                        command.getAlterAcls().getAddList(),
+                        command.getAlterAcls().getRemoveList());
+            case ALTER_QUOTA -> check(command.getAlterQuota());
+            case SET_MODE, START_ENFORCING, CHANGE_NOT_SET -> Optional.empty();
+        };
+    }
+
+    private static Optional<Refusal> check(ChangeAccess.AlterCredentials change) {
+        return change.getUpsertCount() + change.getDeleteCount() == 0
+                ? Optional.of(Refusal.of(ErrorCode.INVALID_REQUEST, "no credential is set or deleted"))
+                : checkUser(change.getName(), change.getUpsertList());
+    }
+
+    private static Optional<Refusal> check(ChangeAccess.AlterQuota change) {
+        return change.getProducerByteRate() < 0 || change.getConsumerByteRate() < 0
+                ? Optional.of(Refusal.of(ErrorCode.INVALID_REQUEST, "a byte rate must not be negative"))
+                : check(SecurityProtos.fromProto(change.getEntity()));
+    }
+
+    private static Optional<Refusal> checkUser(String name, List<io.raftlog.protocol.v1.ScramCredential> credentials) {
+        return checkUserName(name).or(() -> checkCredentials(SecurityProtos.credentialsFromProto(credentials)));
+    }
+
+    private static Optional<Refusal> checkAcls(
+            List<io.raftlog.protocol.v1.Acl> add, List<io.raftlog.protocol.v1.Acl> remove) {
+        int count = add.size() + remove.size();
+        if (count > MAX_ACLS_PER_CHANGE) {
+            return Optional.of(new Refusal(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "one change has at most " + MAX_ACLS_PER_CHANGE + " ACLs, not " + count,
+                    "split it, and add the ACLs that deny first"));
+        }
+        return Stream.concat(add.stream(), remove.stream())
+                .flatMap(acl -> check(SecurityProtos.fromProto(acl)).stream())
+                .findFirst();
+    }
 
     /** Kafka reports an invalid user name as an unacceptable credential. */
     public static Optional<Refusal> checkUserName(String name) {
@@ -68,16 +127,6 @@ public final class AccessRules {
         return credential.storedKey().length == keyBytes && credential.serverKey().length == keyBytes
                 ? Optional.empty()
                 : Optional.of("the keys of " + name + " must have " + keyBytes + " bytes");
-    }
-
-    /** Checks the ACLs that one command adds and removes. */
-    public static Optional<Refusal> checkChange(List<Acl> acls) {
-        return acls.size() > MAX_ACLS_PER_CHANGE
-                ? Optional.of(new Refusal(
-                        ErrorCode.LIMIT_EXCEEDED,
-                        "one change has at most " + MAX_ACLS_PER_CHANGE + " ACLs, not " + acls.size(),
-                        "split it, and add the ACLs that deny first"))
-                : acls.stream().flatMap(acl -> check(acl).stream()).findFirst();
     }
 
     public static Optional<Refusal> check(Acl acl) {

@@ -13,6 +13,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +41,7 @@ public final class Registration {
     private final LatestMetadata images;
     private final Duration timeout;
     private final BooleanSupplier startsEnforcing;
+    private final Optional<Command> firstAdmin;
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
     private boolean warned;
     private String lastWaitReason = "";
@@ -47,6 +49,7 @@ public final class Registration {
     /**
      * @param replica this node's replica of the metadata group, which the registration opens if necessary
      * @param startsEnforcing whether the cluster starts in the mode {@code enforce} if no node has registered yet
+     * @param firstAdmin creates a user before this node serves, if the cluster has never had one
      */
     public Registration(
             RegisteredNode node,
@@ -54,13 +57,15 @@ public final class Registration {
             MetadataGroup group,
             LatestMetadata images,
             Duration timeout,
-            BooleanSupplier startsEnforcing) {
+            BooleanSupplier startsEnforcing,
+            Optional<Command> firstAdmin) {
         this.node = node;
         this.replica = replica;
         this.group = group;
         this.images = images;
         this.timeout = timeout;
         this.startsEnforcing = startsEnforcing;
+        this.firstAdmin = firstAdmin;
     }
 
     /**
@@ -112,7 +117,7 @@ public final class Registration {
             }
             raiseNewCluster();
             if (startsEnforcing.getAsBoolean()) {
-                propose(Commands.startEnforcing(UUID.randomUUID()));
+                startEnforcing();
             }
             MetadataReply reply = propose(Commands.registerNode(node, Format.NEWEST_LEVEL));
             if (reply instanceof MetadataReply.Refused refused) {
@@ -153,14 +158,38 @@ public final class Registration {
         }
     }
 
+    /**
+     * A node proposes only what the level in its own copy of the metadata allows. Raising the level is a new cluster's
+     * first change, so this node waits for that change. Otherwise the cluster could silently start open.
+     */
+    private void startEnforcing() throws InterruptedException, ExecutionException, TimeoutException {
+        if (propose(Commands.barrier()) instanceof MetadataReply.Done done && done.version() == 1) {
+            await(done.version());
+            propose(Commands.startEnforcing(UUID.randomUUID()));
+        }
+    }
+
     private MetadataReply propose(Command command) throws InterruptedException, ExecutionException, TimeoutException {
         return group.propose(command).get(2 * timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void catchUp(long version) throws InterruptedException, ExecutionException, TimeoutException {
-        images.atLeast(version).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        MetadataImage image = await(version);
+        if (firstAdmin.isPresent() && !image.access().hadUsers()) {
+            MetadataReply reply = propose(firstAdmin.get());
+            if (reply instanceof MetadataReply.Refused refused) {
+                refused(refused.refusal());
+                return;
+            }
+            await(((MetadataReply.Done) reply).version());
+            LOG.info("the cluster's first user, admin, is created");
+        }
         LOG.info("node {} is registered and knows the metadata up to version {}", node.nodeId(), version);
         outcome.complete(null);
+    }
+
+    private MetadataImage await(long version) throws InterruptedException, ExecutionException, TimeoutException {
+        return images.atLeast(version).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void refused(Refusal refusal) {
