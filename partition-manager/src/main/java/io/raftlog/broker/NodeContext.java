@@ -1,5 +1,7 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.access.Audit;
+import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.config.NodeConfig;
@@ -44,6 +46,8 @@ record NodeContext(
         NodeSecurity security,
         CompletableFuture<PeerPort> peerPort,
         Optional<Monitoring> monitoring,
+        Authorizer authorizer,
+        Audit audit,
         Resources resources) {
     static NodeContext create(NodeConfig config, Resources resources) throws NodeStartException {
         NodeSecurity security = NodeSecurity.load(config, InstantSource.system());
@@ -73,6 +77,8 @@ record NodeContext(
                 security,
                 new CompletableFuture<>(),
                 monitoring,
+                Authorizer.ALLOW_ALL,
+                Audit.NONE,
                 resources);
     }
 

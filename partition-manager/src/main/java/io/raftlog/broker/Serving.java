@@ -1,7 +1,6 @@
 package io.raftlog.broker;
 
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.BatchValidation;
 import io.raftlog.broker.api.CompactionHandler;
 import io.raftlog.broker.api.ConfigCapacity;
@@ -127,7 +126,7 @@ record Serving(
         var transactionGate =
                 new TransactionGate(node.images(), commands, threads.timer(), threads.requests(), node.clock());
         var shared = new Shared(
-                new Api(Authorizer.ALLOW_ALL, gate, node.meter()),
+                new Api(node.authorizer(), gate, node.meter()),
                 gate,
                 readiness,
                 metadata,

@@ -79,6 +79,7 @@ class ArchitectureRules {
             List.of("api"),
             List.of("group", "transaction"),
             List.of("cluster"),
+            List.of("access"),
             List.of("storage"),
             List.of("config", "halt", "runtime"));
 

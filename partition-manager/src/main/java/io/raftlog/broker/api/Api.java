@@ -1,5 +1,9 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Denials;
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.protocol.ErrorCode;
@@ -49,30 +53,35 @@ public final class Api {
 
     private <Q, R> CompletableFuture<R> start(Endpoint<Q, R> endpoint, Caller caller, Q request) {
         try {
-            Optional<Refusal> refusal = admit(caller, endpoint.permissions(request), endpoint.requiresReadyNode());
-            return refusal.isPresent() ? endpoint.refuse(request, refusal.get()) : endpoint.handle(caller, request);
+            Denials denials = authorizer.check(caller, endpoint.name(), endpoint.permissions(request));
+            // A node that is not ready may have old ACLs. Clients give up on a denial, so it tells them to retry.
+            Optional<Refusal> notReady =
+                    endpoint.requiresReadyNode() || !denials.isEmpty() ? gate.refusal() : Optional.empty();
+            if (notReady.isPresent()) {
+                return endpoint.refuse(request, notReady.get());
+            }
+            return denials.isEmpty()
+                    ? endpoint.handle(caller, request)
+                    : endpoint.handleDenied(caller, request, denials);
         } catch (RuntimeException | Error e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
     /**
-     * Authorizes a side effect of a request, such as creating a missing topic. Returns a refusal if the caller lacks
-     * the permission or the node is not ready.
+     * Authorizes what a request turns out to need while it runs, such as creating a missing topic. Returns a refusal if
+     * the caller lacks the permission or the node is not ready.
+     *
+     * @param action what needs the permission, for the audit log
      */
-    public Optional<Refusal> admit(Caller caller, Permission permission) {
-        return admit(caller, List.of(permission), true);
+    public Optional<Refusal> admit(Caller caller, String action, Permission permission) {
+        Denials denials = authorizer.check(caller, action, List.of(permission));
+        return gate.refusal().or(() -> denials.isEmpty() ? Optional.empty() : Optional.of(denials.first()));
     }
 
-    /** Authorizes first, so that an unauthorized caller does not learn why the node is not ready. */
-    private Optional<Refusal> admit(Caller caller, List<Permission> permissions, boolean requiresReadyNode) {
-        for (Permission permission : permissions) {
-            Optional<Refusal> denied = authorizer.check(caller, permission);
-            if (denied.isPresent()) {
-                return denied;
-            }
-        }
-        return requiresReadyNode ? gate.refusal() : Optional.empty();
+    /** For filtering a response. A request's own permissions belong in {@link Endpoint#permissions}. */
+    public Authorizer authorizer() {
+        return authorizer;
     }
 
     /** Counts a request that its listener could not parse. */

@@ -1,5 +1,8 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Denials;
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.protocol.Refusal;
 import java.util.List;
@@ -26,6 +29,14 @@ public interface Endpoint<Q, R> {
 
     /** Runs an admitted request. It may throw or fail with a {@link RequestException}. */
     CompletableFuture<R> handle(Caller caller, Q request);
+
+    /**
+     * Responds to a request whose caller lacks some of its permissions. The node is ready. An endpoint that answers entry
+     * by entry overrides this, and runs the entries that are not denied.
+     */
+    default CompletableFuture<R> handleDenied(Caller caller, Q request, Denials denials) {
+        return refuse(request, denials.first());
+    }
 
     /** Responds to a request that was not admitted. */
     default CompletableFuture<R> refuse(Q request, Refusal refusal) {

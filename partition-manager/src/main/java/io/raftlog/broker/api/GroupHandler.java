@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.group.GroupCoordinator;

@@ -1,5 +1,7 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
@@ -129,7 +131,7 @@ public final class TopicCreation {
      */
     public CompletableFuture<TopicInfo> create(
             Caller caller, String name, Supplier<NewTopic> topic, Supplier<Optional<Duration>> leaderWait) {
-        RequestException.throwIfPresent(api.admit(caller, Permission.Operation.CREATE.topic(name)));
+        RequestException.throwIfPresent(api.admit(caller, "CreateTopic", Permission.Operation.CREATE.topic(name)));
         return requireFreeName(name)
                 .thenApply(free -> topic.get())
                 .thenCompose(valid -> create(caller, valid.request().setName(name), valid.assignments(), leaderWait));
@@ -248,7 +250,7 @@ public final class TopicCreation {
     }
 
     private CompletableFuture<?> createWithDefaults(Caller caller, String name) {
-        return api.admit(caller, Permission.Operation.CREATE.topic(name))
+        return api.admit(caller, "CreateTopic", Permission.Operation.CREATE.topic(name))
                 .map(refusal -> new RequestException(refusal).<CreateTopicResponse>toFuture())
                 .orElseGet(() -> topics.create(
                         caller, CreateTopicRequest.newBuilder().setName(name).build(), List.of()))

@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.NodeLevels;

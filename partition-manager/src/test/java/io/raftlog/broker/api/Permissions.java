@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.access.Permission;
 import java.util.List;
 import java.util.stream.Collectors;
 

@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.RegisteredTopic;

@@ -1,24 +1,24 @@
 package io.raftlog.broker.listener.grpc;
 
-import static io.raftlog.broker.api.Permission.Operation.ALTER;
-import static io.raftlog.broker.api.Permission.Operation.DELETE;
-import static io.raftlog.broker.api.Permission.Operation.DESCRIBE;
-import static io.raftlog.broker.api.Permission.Operation.IDEMPOTENT_WRITE;
-import static io.raftlog.broker.api.Permission.Operation.READ;
-import static io.raftlog.broker.api.Permission.Operation.WRITE;
+import static io.raftlog.broker.access.Permission.Operation.ALTER;
+import static io.raftlog.broker.access.Permission.Operation.DELETE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+import static io.raftlog.broker.access.Permission.Operation.IDEMPOTENT_WRITE;
+import static io.raftlog.broker.access.Permission.Operation.READ;
+import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
+import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Permission;
+import io.raftlog.broker.access.Permission.Resource;
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.api.Endpoint;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchRequest.Target;
 import io.raftlog.broker.api.Handlers;
-import io.raftlog.broker.api.Permission;
-import io.raftlog.broker.api.Permission.Resource;
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;

@@ -1,15 +1,15 @@
 package io.raftlog.broker.listener.grpc;
 
-import static io.raftlog.broker.api.Permission.Operation.ALTER;
-import static io.raftlog.broker.api.Permission.Operation.ALTER_CONFIGS;
-import static io.raftlog.broker.api.Permission.Operation.CREATE;
-import static io.raftlog.broker.api.Permission.Operation.DELETE;
-import static io.raftlog.broker.api.Permission.Operation.DESCRIBE;
+import static io.raftlog.broker.access.Permission.Operation.ALTER;
+import static io.raftlog.broker.access.Permission.Operation.ALTER_CONFIGS;
+import static io.raftlog.broker.access.Permission.Operation.CREATE;
+import static io.raftlog.broker.access.Permission.Operation.DELETE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
 
 import io.grpc.Status;
+import io.raftlog.broker.access.Permission;
+import io.raftlog.broker.access.Permission.Resource;
 import io.raftlog.broker.api.Handlers;
-import io.raftlog.broker.api.Permission;
-import io.raftlog.broker.api.Permission.Resource;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.ClusterGrpc;

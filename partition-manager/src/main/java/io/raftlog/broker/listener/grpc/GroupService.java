@@ -1,15 +1,14 @@
 package io.raftlog.broker.listener.grpc;
 
-import static io.raftlog.broker.api.Permission.Operation.ALTER_CONFIGS;
-import static io.raftlog.broker.api.Permission.Operation.DELETE;
-import static io.raftlog.broker.api.Permission.Operation.DESCRIBE;
-import static io.raftlog.broker.api.Permission.Operation.DESCRIBE_CONFIGS;
-import static io.raftlog.broker.api.Permission.Operation.READ;
-import static io.raftlog.broker.api.Permission.Operation.WRITE;
+import static io.raftlog.broker.access.Permission.Operation.ALTER_CONFIGS;
+import static io.raftlog.broker.access.Permission.Operation.DELETE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+import static io.raftlog.broker.access.Permission.Operation.READ;
+import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.ConfigHandler;
 import io.raftlog.broker.api.GroupHandler;
-import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
 import io.raftlog.protocol.v1.GroupsGrpc;
@@ -48,10 +47,7 @@ final class GroupService {
                 GroupsGrpc.getFetchOffsetsMethod(),
                 request -> List.of(DESCRIBE.group(request.getGroupId())),
                 (caller, request) -> groups.fetchOffsets(request));
-        endpoints.bulk(
-                GroupsGrpc.getListGroupsMethod(),
-                request -> List.of(DESCRIBE.group(Permission.ANY)),
-                (caller, request) -> groups.list());
+        endpoints.bulk(GroupsGrpc.getListGroupsMethod(), request -> List.of(), (caller, request) -> groups.list());
         endpoints.bulk(
                 GroupsGrpc.getDescribeGroupMethod(),
                 request -> List.of(DESCRIBE.group(request.getGroupId())),
@@ -61,11 +57,8 @@ final class GroupService {
                 request -> request.getGroupIdsCount() == 1
                         ? Math.floorMod(request.getGroupIds(0).hashCode(), LAG_QUEUES)
                         : LAG_QUEUES,
-                request -> request.getGroupIdsCount() == 0
-                        ? List.of(DESCRIBE.group(Permission.ANY))
-                        : request.getGroupIdsList().stream()
-                                .map(DESCRIBE::group)
-                                .toList(),
+                request ->
+                        request.getGroupIdsList().stream().map(DESCRIBE::group).toList(),
                 (caller, request) -> groups.lag(request));
         endpoints.bulk(
                 GroupsGrpc.getGetGroupHistoryMethod(),
@@ -85,7 +78,7 @@ final class GroupService {
                 (caller, request) -> groups.delete(request));
         endpoints.bulk(
                 GroupsGrpc.getListGroupConfigsMethod(),
-                request -> List.of(DESCRIBE_CONFIGS.group(Permission.ANY)),
+                request -> List.of(),
                 (caller, request) -> configs.listGroups());
         endpoints.unary(
                 GroupsGrpc.getSetGroupConfigsMethod(),

@@ -1,9 +1,7 @@
 package io.raftlog.broker.listener.grpc;
 
-import static io.raftlog.broker.api.Permission.Operation.DESCRIBE;
-import static io.raftlog.broker.api.Permission.Operation.WRITE;
+import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
-import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.protocol.v1.TransactionsGrpc;
@@ -28,7 +26,7 @@ final class TransactionService {
                 (caller, request) -> transactions.begin(request));
         endpoints.bulk(
                 TransactionsGrpc.getListTransactionsMethod(),
-                request -> List.of(DESCRIBE.transactionalId(Permission.ANY)),
+                request -> List.of(),
                 (caller, request) -> transactions.list());
         endpoints.unary(
                 TransactionsGrpc.getAbortTransactionMethod(),

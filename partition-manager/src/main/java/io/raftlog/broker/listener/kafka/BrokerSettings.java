@@ -1,6 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.ConfigChange;
 import io.raftlog.broker.api.ConfigChange.OpType;
 import io.raftlog.broker.api.RequestMetadata;

@@ -1,6 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchReply.Fetched;
 import io.raftlog.broker.api.FetchRequest.Target;

@@ -1,6 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;

@@ -1,7 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.common.Futures;
 import java.util.Collections;

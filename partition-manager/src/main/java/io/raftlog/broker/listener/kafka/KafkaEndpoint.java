@@ -1,8 +1,8 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Endpoint;
-import io.raftlog.broker.api.Permission;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.List;
@@ -50,7 +50,7 @@ abstract class KafkaEndpoint implements Endpoint<KafkaRequest, Reply> {
 
     /** Responds to a request that arrives while the node is starting or stopping. */
     CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
-        return errorReply(request, rule.notReady(), refusal);
+        return errorReply(request, requiresReadyNode() ? rule.notReady() : KafkaErrors.of(refusal.code()), refusal);
     }
 
     private static CompletableFuture<Reply> errorReply(KafkaRequest request, Errors error, Refusal refusal) {

@@ -1,20 +1,19 @@
 package io.raftlog.broker.listener.kafka;
 
-import static io.raftlog.broker.api.Permission.ANY;
-import static io.raftlog.broker.api.Permission.Operation.ALTER;
-import static io.raftlog.broker.api.Permission.Operation.ALTER_CONFIGS;
-import static io.raftlog.broker.api.Permission.Operation.CREATE;
-import static io.raftlog.broker.api.Permission.Operation.DELETE;
-import static io.raftlog.broker.api.Permission.Operation.DESCRIBE;
-import static io.raftlog.broker.api.Permission.Operation.DESCRIBE_CONFIGS;
-import static io.raftlog.broker.api.Permission.Operation.IDEMPOTENT_WRITE;
-import static io.raftlog.broker.api.Permission.Operation.READ;
-import static io.raftlog.broker.api.Permission.Operation.WRITE;
+import static io.raftlog.broker.access.Permission.Operation.ALTER;
+import static io.raftlog.broker.access.Permission.Operation.ALTER_CONFIGS;
+import static io.raftlog.broker.access.Permission.Operation.CREATE;
+import static io.raftlog.broker.access.Permission.Operation.DELETE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE_CONFIGS;
+import static io.raftlog.broker.access.Permission.Operation.IDEMPOTENT_WRITE;
+import static io.raftlog.broker.access.Permission.Operation.READ;
+import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
-import io.raftlog.broker.api.Permission;
-import io.raftlog.broker.api.Permission.Operation;
-import io.raftlog.broker.api.Permission.Resource;
-import io.raftlog.broker.api.Permission.Resource.Topic;
+import io.raftlog.broker.access.Permission;
+import io.raftlog.broker.access.Permission.Operation;
+import io.raftlog.broker.access.Permission.Resource;
+import io.raftlog.broker.access.Permission.Resource.Topic;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
@@ -184,19 +183,21 @@ final class KafkaPermissions {
                         request.groups(), DESCRIBE.group(request.groupId()), group -> DESCRIBE.group(group.groupId())));
         add(
                 ApiKeys.DESCRIBE_GROUPS,
-                (DescribeGroupsRequestData request) -> each(request.groups(), DESCRIBE.group(ANY), DESCRIBE::group));
+                (DescribeGroupsRequestData request) ->
+                        request.groups().stream().map(DESCRIBE::group).toList());
         add(
                 ApiKeys.CONSUMER_GROUP_DESCRIBE,
                 (ConsumerGroupDescribeRequestData request) ->
-                        each(request.groupIds(), DESCRIBE.group(ANY), DESCRIBE::group));
+                        request.groupIds().stream().map(DESCRIBE::group).toList());
         add(
                 ApiKeys.STREAMS_GROUP_DESCRIBE,
                 (StreamsGroupDescribeRequestData request) ->
-                        each(request.groupIds(), DESCRIBE.group(ANY), DESCRIBE::group));
+                        request.groupIds().stream().map(DESCRIBE::group).toList());
         add(
                 ApiKeys.DELETE_GROUPS,
-                (DeleteGroupsRequestData request) -> each(request.groupsNames(), DELETE.group(ANY), DELETE::group));
-        add(ApiKeys.LIST_GROUPS, (ListGroupsRequestData request) -> List.of(DESCRIBE.group(ANY)));
+                (DeleteGroupsRequestData request) ->
+                        request.groupsNames().stream().map(DELETE::group).toList());
+        add(ApiKeys.LIST_GROUPS, (ListGroupsRequestData request) -> List.of());
 
         // Transactions
         add(
@@ -223,9 +224,10 @@ final class KafkaPermissions {
         add(ApiKeys.END_TXN, (EndTxnRequestData request) -> List.of(WRITE.transactionalId(request.transactionalId())));
         add(
                 ApiKeys.DESCRIBE_TRANSACTIONS,
-                (DescribeTransactionsRequestData request) ->
-                        each(request.transactionalIds(), DESCRIBE.transactionalId(ANY), DESCRIBE::transactionalId));
-        add(ApiKeys.LIST_TRANSACTIONS, (ListTransactionsRequestData request) -> List.of(DESCRIBE.transactionalId(ANY)));
+                (DescribeTransactionsRequestData request) -> request.transactionalIds().stream()
+                        .map(DESCRIBE::transactionalId)
+                        .toList());
+        add(ApiKeys.LIST_TRANSACTIONS, (ListTransactionsRequestData request) -> List.of());
 
         // Cluster administration
         fixed(

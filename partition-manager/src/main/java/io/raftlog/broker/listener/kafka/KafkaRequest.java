@@ -1,7 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.AppendOrder;
-import io.raftlog.broker.api.Caller;
 import io.raftlog.common.Futures;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -22,7 +22,7 @@ record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder or
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
 
     static Caller caller(RequestContext context) {
-        return new Caller(context.principal().toString(), context.clientAddress(), context.connectionId());
+        return Caller.anonymous(context.clientAddress(), context.connectionId());
     }
 
     ApiKeys key() {

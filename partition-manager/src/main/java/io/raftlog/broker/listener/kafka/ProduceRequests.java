@@ -1,7 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.AppendOrder;
-import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.api.ProduceRound;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
 import io.raftlog.broker.runtime.RequestException;

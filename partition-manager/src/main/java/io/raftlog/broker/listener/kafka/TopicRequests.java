@@ -1,6 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;

@@ -13,14 +13,13 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
+import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.api.Authorizer;
-import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.api.Permissions;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.DescribeGroupResponse;
@@ -32,7 +31,6 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -95,7 +93,7 @@ class GrpcEndpointsTest {
         List<Permission> checked = new CopyOnWriteArrayList<>();
         Authorizer recording = (caller, permission) -> {
             checked.add(permission);
-            return Optional.empty();
+            return true;
         };
         var table = new StringBuilder();
         try (var server = new MemoryGrpcServer(1 << 20, recording, NodeMeter.NONE)) {
@@ -120,8 +118,7 @@ class GrpcEndpointsTest {
                 counted.add(method + " " + code);
             }
         };
-        Authorizer denying = (caller, permission) -> Optional.of(Refusal.of(
-                ErrorCode.LIMIT_EXCEEDED, "denied for " + caller.address().getHostAddress()));
+        Authorizer denying = (caller, permission) -> false;
         try (var server = new MemoryGrpcServer(1 << 20, denying, meter)) {
             for (MethodDescriptor<?, ?> method : METHODS) {
                 assertThat(call(server, method)).as(method.getFullMethodName()).contains("denied for 127.0.0.1");

@@ -10,9 +10,9 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import io.raftlog.broker.api.Authorizer;
+import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.MemoryNode;
-import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.budget.MemoryPool;
@@ -42,7 +42,6 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -202,7 +201,7 @@ class GrpcListenerTest {
                 started.complete(null);
                 released.join();
             }
-            return Optional.empty();
+            return true;
         };
         server.close();
         server = new MemoryGrpcServer(1 << 20, slowToDescribe, NodeMeter.NONE, 2);

@@ -2,8 +2,8 @@ package io.raftlog.broker.listener.grpc;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.api.MemoryPartition;
 import io.raftlog.broker.group.hosted.HostedGroups;

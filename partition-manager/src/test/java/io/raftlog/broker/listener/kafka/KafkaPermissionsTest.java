@@ -2,20 +2,18 @@ package io.raftlog.broker.listener.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.AppendOrder;
-import io.raftlog.broker.api.Authorizer;
-import io.raftlog.broker.api.Caller;
 import io.raftlog.broker.api.MemoryNode;
-import io.raftlog.broker.api.Permission;
 import io.raftlog.broker.api.Permissions;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.metadata.Commands;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Refusal;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
@@ -25,7 +23,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -147,11 +144,10 @@ class KafkaPermissionsTest {
     /** The requests are empty, to verify that a request without resources cannot bypass the authorizer. */
     @Test
     void aDeniedRequestGetsTheErrorResponseAndIsCounted() throws NodeStartException {
-        Refusal denied = Refusal.of(ErrorCode.LIMIT_EXCEEDED, "denied");
         List<Caller> callers = new ArrayList<>();
         KafkaApis apis = apis((caller, permission) -> {
             callers.add(caller);
-            return Optional.of(denied);
+            return false;
         });
         List<ApiKeys> guarded = served(apis).stream()
                 .filter(key -> !PERMISSIONS.contains("\n" + key.name + ": nothing"))
@@ -175,9 +171,7 @@ class KafkaPermissionsTest {
 
     @Test
     void aMetadataRequestCreatesNoTopicWithoutThePermissionToCreateIt() throws NodeStartException {
-        KafkaApis apis = apis((caller, permission) -> permission.operation() == Permission.Operation.CREATE
-                ? Optional.of(Refusal.of(ErrorCode.LIMIT_EXCEEDED, "denied"))
-                : Optional.empty());
+        KafkaApis apis = apis((caller, permission) -> permission.operation() != Permission.Operation.CREATE);
         var body = new MetadataRequest.Builder(List.of("orders"), /* allowAutoTopicCreation= */ true).build();
 
         assertThat(apis.handle(List.of(request(body))).get(0)).isCompleted();

@@ -2,8 +2,8 @@ package io.raftlog.broker.listener.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.runtime.NodeMeter;

@@ -1,7 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.api.Authorizer;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.LeaderHandler;
 import io.raftlog.broker.api.MemoryNode;

@@ -2,7 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.api.Caller;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.cluster.liveness.Liveness;

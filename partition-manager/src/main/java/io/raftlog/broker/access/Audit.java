@@ -1,0 +1,27 @@
+package io.raftlog.broker.access;
+
+/**
+ * Receives the logins and the changes of a node for its audit log and its metrics. No argument may contain a secret.
+ *
+ * <p>Thread-safe. It is called on network threads, and must not block.
+ */
+public interface Audit {
+    Audit NONE = new Audit() {};
+
+    /** @param mechanism from a fixed set, because it is a metric label: {@code SCRAM-SHA-512}, {@code certificate} */
+    default void loggedIn(Caller caller, String mechanism) {}
+
+    /**
+     * @param claimedUser whom the caller claimed to be; empty if it did not get that far
+     * @param mechanism from a fixed set, never the client's own text
+     * @param cause for the operator only, such as "unknown user"
+     */
+    default void loginFailed(Caller caller, String claimedUser, String mechanism, String cause) {}
+
+    /**
+     * Called when a request has changed users, ACLs, quotas or the security mode.
+     *
+     * @param what such as "created user shop"
+     */
+    default void changed(Caller caller, String request, String what) {}
+}

@@ -1,0 +1,59 @@
+package io.raftlog.broker.access;
+
+import java.net.InetAddress;
+
+/**
+ * The sender of a request, as its listener has authenticated it.
+ *
+ * <p>Immutable.
+ *
+ * @param principal in Kafka's form, such as {@code User:alice}
+ * @param connection distinguishes the connections from one address
+ * @param listener the name of the listener that accepted the connection
+ * @param encrypted whether the connection uses TLS
+ * @param superuser whether the login itself grants everything, as a certificate made from the cluster's file does
+ * @param clientId chosen by the client, so it proves nothing; empty if the client sent none
+ */
+public record Caller(
+        String principal,
+        InetAddress address,
+        String connection,
+        String listener,
+        boolean encrypted,
+        boolean superuser,
+        String clientId) {
+    /** What precedes a user's name in its principal. */
+    public static final String USER_PREFIX = "User:";
+    /** The principal of a caller that has not logged in. */
+    public static final String ANONYMOUS = USER_PREFIX + "ANONYMOUS";
+
+    /** A caller that has not logged in, on a plain connection to the default listener. */
+    public static Caller anonymous(InetAddress address, String connection) {
+        return anonymous(address, connection, "default", false);
+    }
+
+    /** A caller that has not logged in. */
+    public static Caller anonymous(InetAddress address, String connection, String listener, boolean encrypted) {
+        return new Caller(ANONYMOUS, address, connection, listener, encrypted, false, "");
+    }
+
+    /** Returns this connection's caller after a login. */
+    public Caller loggedIn(String principal, boolean superuser) {
+        return new Caller(principal, address, connection, listener, encrypted, superuser, clientId);
+    }
+
+    public Caller withClientId(String id) {
+        return id.equals(clientId)
+                ? this
+                : new Caller(principal, address, connection, listener, encrypted, superuser, id);
+    }
+
+    public boolean isAnonymous() {
+        return principal.equals(ANONYMOUS);
+    }
+
+    /** The principal without {@link #USER_PREFIX}. */
+    public String user() {
+        return principal.startsWith(USER_PREFIX) ? principal.substring(USER_PREFIX.length()) : principal;
+    }
+}
