@@ -159,6 +159,7 @@ public final class Node implements AutoCloseable {
         Storage storage = Storage.open(context, failStop);
         HostedGroups coordinator = resources.add(HostedGroups.create(
                 config.timing().groups(),
+                context.authorizer(),
                 context.images(),
                 context.clock(),
                 context.threads().timer(),

@@ -144,7 +144,9 @@ class ArchitectureRules {
                 .resideOutsideOfPackage("io.raftlog.broker.group.hosted..")
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.raftlog.broker.group.hosted..")
-                        .and(DescribedPredicate.not(simpleName("HostedGroups").or(simpleName("KafkaGroups")))))
+                        .and(DescribedPredicate.not(simpleName("HostedGroups")
+                                .or(simpleName("KafkaGroups"))
+                                .or(simpleName("CallerPrincipal")))))
                 .check(PRODUCTION);
     }
 

@@ -102,7 +102,7 @@ public final class GroupHandler {
         return atCoordinator(
                         request.getGroupId(),
                         () -> Futures.inBatches(unknownTopics, 1, name -> metadata.topic(name))
-                                .thenCompose(found -> coordinator.heartbeat(request, caller.address())))
+                                .thenCompose(found -> coordinator.heartbeat(request, caller)))
                 .thenApply(response -> {
                     if (response.getMemberEpoch() == GroupCoordinator.LEAVE_EPOCH && request.getMemberEpoch() >= 0) {
                         throw progressTimeoutExceeded(request);

@@ -1,5 +1,6 @@
 package io.raftlog.broker.group;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.broker.group.GroupOffsets.Offset;
@@ -12,7 +13,6 @@ import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.ListedGroup;
 import io.raftlog.protocol.v1.Rebalance;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -42,7 +42,7 @@ public interface GroupCoordinator {
      * Handles a heartbeat that has already been validated. The response has {@link #LEAVE_EPOCH} if the member has
      * left, or was removed for exceeding its progress timeout.
      */
-    CompletableFuture<GroupHeartbeatResponse> heartbeat(GroupHeartbeatRequest request, InetAddress clientAddress);
+    CompletableFuture<GroupHeartbeatResponse> heartbeat(GroupHeartbeatRequest request, Caller caller);
 
     /**
      * Waits for an assignment change. Completes with true as soon as the member's next heartbeat would return a new

@@ -1,6 +1,7 @@
 package io.raftlog.broker.group.hosted;
 
 import com.yammer.metrics.core.MetricsRegistry;
+import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.metadata.GroupLog;
@@ -14,6 +15,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.internals.Plugin;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.TransactionResult;
@@ -62,6 +64,7 @@ final class CoordinatorEpoch implements AutoCloseable {
             GroupLogImage image,
             MetadataImage metadata,
             GroupSettings settings,
+            Authorizer authorizer,
             GroupLogPartition.OffsetTransactions transactions,
             CoordinatorThreads threads,
             Consumer<Throwable> onFailure) {
@@ -85,7 +88,12 @@ final class CoordinatorEpoch implements AutoCloseable {
                 .withPartitionWriter(partition)
                 .withLoader(partition)
                 .withCoordinatorShardBuilderSupplier(() -> new GroupShard.Builder(
-                        shard(config, overrides.library()), metadata, waiters, settings, overrides, started))
+                        shard(config, overrides.library(), authorizer),
+                        metadata,
+                        waiters,
+                        settings,
+                        overrides,
+                        started))
                 .withWriteTimeout(WRITE_TIMEOUT)
                 .withCoordinatorRuntimeMetrics(new NoRuntimeMetrics())
                 .withCoordinatorMetrics(groupMetrics)
@@ -98,9 +106,11 @@ final class CoordinatorEpoch implements AutoCloseable {
         runtime.scheduleLoadOperation(SHARD, 1);
     }
 
-    private static GroupCoordinatorShard.Builder shard(GroupCoordinatorConfig config, GroupConfigManager groups) {
+    private static GroupCoordinatorShard.Builder shard(
+            GroupCoordinatorConfig config, GroupConfigManager groups, Authorizer authorizer) {
         var builder = new GroupCoordinatorShard.Builder(config, groups);
-        builder.withAuthorizerPlugin(Optional.empty());
+        builder.withAuthorizerPlugin(
+                Optional.of(Plugin.wrapInstance(new LibraryAuthorizer(authorizer), null, "authorizer")));
         return builder;
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.runtime.StatusNotice;
@@ -34,6 +35,7 @@ final class CoordinatorLifecycle implements MetadataLeadership {
     private static final long NOT_OPEN = 0;
 
     private final GroupSettings settings;
+    private final Authorizer authorizer;
     private final LatestMetadata images;
     private final Supplier<CoordinatorThreads> threads;
     private final Executor lifecycle;
@@ -52,11 +54,13 @@ final class CoordinatorLifecycle implements MetadataLeadership {
     /** @param lifecycle a serial executor */
     CoordinatorLifecycle(
             GroupSettings settings,
+            Authorizer authorizer,
             LatestMetadata images,
             Supplier<CoordinatorThreads> threads,
             Executor lifecycle,
             RequestTimer timer) {
         this.settings = settings;
+        this.authorizer = authorizer;
         this.images = images;
         this.threads = threads;
         this.lifecycle = lifecycle;
@@ -120,6 +124,7 @@ final class CoordinatorLifecycle implements MetadataLeadership {
                     image,
                     images.latest(),
                     settings,
+                    authorizer,
                     this::hasOffsets,
                     threads.get(),
                     cause -> lifecycle.execute(() -> restart(id, log, image.epoch(), cause)));

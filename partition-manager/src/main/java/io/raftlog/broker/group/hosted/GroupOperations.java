@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.group.Assignments;
 import io.raftlog.broker.group.GroupCoordinator;
@@ -25,7 +26,6 @@ import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.Rebalance;
 import io.raftlog.protocol.v1.RebalanceCause;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -159,7 +159,7 @@ final class GroupOperations {
     }
 
     CoordinatorResult<GroupHeartbeatResponse, CoordinatorRecord> heartbeat(
-            GroupHeartbeatRequest request, InetAddress clientAddress) {
+            GroupHeartbeatRequest request, Caller caller) {
         String groupId = request.getGroupId();
         var member =
                 new MemberKey(groupId, ByteStrings.uuid(request.getMemberId()).toString());
@@ -177,7 +177,8 @@ final class GroupOperations {
                         .clearOwned()
                         .build()
                 : request;
-        var context = new SdkRequestContext(ApiKeys.CONSUMER_GROUP_HEARTBEAT, request.getClientId(), clientAddress);
+        var context =
+                new SdkRequestContext(ApiKeys.CONSUMER_GROUP_HEARTBEAT, caller.withClientId(request.getClientId()));
         var result = sessions.heartbeat(
                 member, () -> guards.consumerHeartbeat(context, KafkaMessages.heartbeat(effective, member)));
 

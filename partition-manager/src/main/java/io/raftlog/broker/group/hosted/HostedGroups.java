@@ -1,5 +1,7 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets;
@@ -25,7 +27,6 @@ import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.ListedGroup;
 import io.raftlog.protocol.v1.Rebalance;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -80,6 +81,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
 
     HostedGroups(
             GroupSettings settings,
+            Authorizer authorizer,
             LatestMetadata images,
             Supplier<CoordinatorThreads> threads,
             Executor lifecycleExecutor,
@@ -88,18 +90,20 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
             Runnable onClose) {
         this.settings = settings;
         this.images = images;
-        this.lifecycle = new CoordinatorLifecycle(settings, images, threads, lifecycleExecutor, timer);
+        this.lifecycle = new CoordinatorLifecycle(settings, authorizer, images, threads, lifecycleExecutor, timer);
         this.callbacks = callbacks;
         this.scans = new KeyedExecutor(callbacks);
         this.onClose = onClose;
     }
 
     /**
+     * @param authorizer limits a pattern subscription to the topics that its member may describe
      * @param clock for the expiry of unused groups
      * @param callbacks the executor on which the futures of {@link GroupCoordinator} complete
      */
     public static HostedGroups create(
             GroupSettings settings,
+            Authorizer authorizer,
             LatestMetadata images,
             InstantSource clock,
             RequestTimer timer,
@@ -110,6 +114,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         lifecycle.execute(KafkaYammerMetrics::defaultRegistry);
         return new HostedGroups(
                 settings,
+                authorizer,
                 images,
                 () -> CoordinatorThreads.real(clock),
                 lifecycle,
@@ -159,12 +164,11 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     }
 
     @Override
-    public CompletableFuture<GroupHeartbeatResponse> heartbeat(
-            GroupHeartbeatRequest request, InetAddress clientAddress) {
+    public CompletableFuture<GroupHeartbeatResponse> heartbeat(GroupHeartbeatRequest request, Caller caller) {
         String groupId = request.getGroupId();
         var changed = new AtomicBoolean();
         return write(groupId, "heartbeat", operations -> {
-                    var result = operations.heartbeat(request, clientAddress);
+                    var result = operations.heartbeat(request, caller);
                     changed.set(!result.records().isEmpty() || operations.unsettled(groupId));
                     return result;
                 })

@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.access.Caller;
 import java.net.InetAddress;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -11,14 +12,24 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
  *
  * <p>Immutable.
  */
-record SdkRequestContext(ApiKeys request, String clientId, InetAddress clientAddress)
-        implements AuthorizableRequestContext {
+record SdkRequestContext(ApiKeys request, Caller caller) implements AuthorizableRequestContext {
     /**
-     * Returns a context with a placeholder client id and address. Heartbeats must not use this context, because they
-     * are the only requests whose client id and address are stored.
+     * Returns a context with a placeholder caller. Heartbeats must not use this context, because they are the only
+     * requests whose caller the library stores and authorizes.
      */
     static SdkRequestContext of(ApiKeys request) {
-        return new SdkRequestContext(request, "raftlog", InetAddress.getLoopbackAddress());
+        return new SdkRequestContext(
+                request, Caller.anonymous(InetAddress.getLoopbackAddress(), "").withClientId("raftlog"));
+    }
+
+    @Override
+    public String clientId() {
+        return caller.clientId();
+    }
+
+    @Override
+    public InetAddress clientAddress() {
+        return caller.address();
     }
 
     @Override
@@ -33,7 +44,7 @@ record SdkRequestContext(ApiKeys request, String clientId, InetAddress clientAdd
 
     @Override
     public KafkaPrincipal principal() {
-        return KafkaPrincipal.ANONYMOUS;
+        return new CallerPrincipal(caller);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.raftlog.broker.api.ConfigChange.OpType;
 import io.raftlog.broker.api.ConfigChange.Operation;
 import io.raftlog.broker.api.ConfigHandler;
 import io.raftlog.broker.api.RequestMetadata;
+import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.broker.listener.kafka.ConfigResources.Setting;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.Refusal;
@@ -68,9 +69,10 @@ final class ConfigRequests {
         apis.<ListConfigResourcesRequest>serve(ApiKeys.LIST_CONFIG_RESOURCES, (context, request) -> list(request));
         apis.<IncrementalAlterConfigsRequest>serve(
                 ApiKeys.INCREMENTAL_ALTER_CONFIGS,
-                (context, request) -> alter(KafkaRequest.caller(context), request.data()));
+                (context, request) -> alter(CallerPrincipal.callerOf(context), request.data()));
         apis.<AlterConfigsRequest>serve(
-                ApiKeys.ALTER_CONFIGS, (context, request) -> replace(KafkaRequest.caller(context), request.data()));
+                ApiKeys.ALTER_CONFIGS,
+                (context, request) -> replace(CallerPrincipal.callerOf(context), request.data()));
     }
 
     private ConfigResources ofType(byte type) {

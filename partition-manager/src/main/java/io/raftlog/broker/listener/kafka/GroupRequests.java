@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.GroupHandler;
+import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
 import io.raftlog.common.Futures;
@@ -105,7 +106,7 @@ final class GroupRequests {
                 ApiKeys.STREAMS_GROUP_HEARTBEAT,
                 (context, request) -> groups.streamsHeartbeat(context, request.data())
                         .thenCompose(result -> createInternalTopics(
-                                KafkaRequest.caller(context),
+                                CallerPrincipal.callerOf(context),
                                 result.creatableTopics().values(),
                                 result.data())));
         apis.<ConsumerGroupHeartbeatRequest>serve(

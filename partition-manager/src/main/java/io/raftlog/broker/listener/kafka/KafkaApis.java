@@ -108,7 +108,7 @@ final class KafkaApis {
             KafkaEndpoint endpoint =
                     Objects.requireNonNull(endpoints.get(requests.get(0).key())).get();
             List<CompletableFuture<Reply>> replies = requests.stream()
-                    .map(request -> api.call(endpoint, KafkaRequest.caller(request.context()), request))
+                    .map(request -> api.call(endpoint, request.caller(), request))
                     .toList();
             endpoint.flush();
             return replies;

@@ -3,13 +3,14 @@ package io.raftlog.broker.listener.kafka;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.AppendOrder;
+import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.broker.listener.kafka.RequestFrames.Frame;
 import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.SlotPool.Slot;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -25,7 +26,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -208,8 +208,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         }
         RequestContext requestContext = contextOf(
                 header,
-                context.channel().id().asShortText(),
-                ((InetSocketAddress) context.channel().remoteAddress()).getAddress());
+                Caller.anonymous(
+                        ((InetSocketAddress) context.channel().remoteAddress()).getAddress(),
+                        context.channel().id().asShortText()));
         Received next;
         try {
             next = parseBody(requestContext, frame);
@@ -387,12 +388,12 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         advance(context);
     }
 
-    static RequestContext contextOf(RequestHeader header, String connectionId, InetAddress client) {
+    static RequestContext contextOf(RequestHeader header, Caller caller) {
         return new RequestContext(
                 header,
-                connectionId,
-                client,
-                KafkaPrincipal.ANONYMOUS,
+                caller.connection(),
+                caller.address(),
+                new CallerPrincipal(caller.withClientId(header.clientId())),
                 ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT),
                 SecurityProtocol.PLAINTEXT,
                 ClientInformation.EMPTY,

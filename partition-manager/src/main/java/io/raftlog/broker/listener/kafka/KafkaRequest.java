@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.AppendOrder;
+import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.common.Futures;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -21,8 +22,8 @@ import org.slf4j.LoggerFactory;
 record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder order) {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
 
-    static Caller caller(RequestContext context) {
-        return Caller.anonymous(context.clientAddress(), context.connectionId());
+    Caller caller() {
+        return CallerPrincipal.callerOf(context);
     }
 
     ApiKeys key() {

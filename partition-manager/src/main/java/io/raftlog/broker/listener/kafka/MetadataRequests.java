@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.TopicCreation;
+import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Layout;
 import io.raftlog.metadata.MetadataImage;
@@ -55,7 +56,7 @@ final class MetadataRequests {
 
     void serveIn(KafkaApis apis) {
         apis.<MetadataRequest>serve(
-                ApiKeys.METADATA, (context, request) -> metadata(KafkaRequest.caller(context), request));
+                ApiKeys.METADATA, (context, request) -> metadata(CallerPrincipal.callerOf(context), request));
         apis.<DescribeClusterRequest>serve(
                 ApiKeys.DESCRIBE_CLUSTER,
                 (context, request) -> CompletableFuture.completedFuture(cluster(request.data())));

@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.TopicCreation;
+import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
@@ -69,7 +70,7 @@ final class TopicRequests {
 
     void serveIn(KafkaApis apis) {
         apis.<CreateTopicsRequest>serve(
-                ApiKeys.CREATE_TOPICS, (context, request) -> create(KafkaRequest.caller(context), request.data()));
+                ApiKeys.CREATE_TOPICS, (context, request) -> create(CallerPrincipal.callerOf(context), request.data()));
         apis.<CreatePartitionsRequest>serve(
                 ApiKeys.CREATE_PARTITIONS, (context, request) -> addPartitions(request.data()));
     }

@@ -4,6 +4,7 @@ import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.transaction.TransactionChanges;
 import java.net.InetAddress;
@@ -36,7 +37,6 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /** Base class for tests that send Kafka group requests to a coordinator in virtual time. */
@@ -186,7 +186,7 @@ abstract class KafkaGroupRequests {
                 new RequestHeader(api, version, "client", 1),
                 "connection",
                 InetAddress.getLoopbackAddress(),
-                KafkaPrincipal.ANONYMOUS,
+                new CallerPrincipal(Caller.anonymous(InetAddress.getLoopbackAddress(), "connection")),
                 ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT),
                 SecurityProtocol.PLAINTEXT,
                 ClientInformation.EMPTY,

@@ -2,6 +2,8 @@ package io.raftlog.broker.group.hosted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
@@ -80,6 +82,7 @@ final class SimulatedGroups {
                             limits,
                             RETENTION,
                             Map.of("group.initial.rebalance.delay.ms", 500)),
+                    Authorizer.ALLOW_ALL,
                     log.images,
                     world::open,
                     lifecycle::add,
@@ -197,7 +200,7 @@ final class SimulatedGroups {
     }
 
     static CompletableFuture<GroupHeartbeatResponse> send(HostedGroups node, GroupHeartbeatRequest.Builder request) {
-        return node.heartbeat(request.build(), InetAddress.getLoopbackAddress());
+        return node.heartbeat(request.build(), Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"));
     }
 
     static GroupHeartbeatRequest.Builder heartbeatRequest(UUID memberId, int epoch, Set<PartitionId> owned) {

@@ -33,7 +33,12 @@ final class MemoryGrpcServer implements AutoCloseable {
     private final ExecutorService executor;
     /** The coordinator of a node that does not lead the metadata group. */
     private final HostedGroups groups = HostedGroups.create(
-            MemoryNode.GROUP_SETTINGS, new LatestMetadata(), InstantSource.system(), node, Runnable::run);
+            MemoryNode.GROUP_SETTINGS,
+            Authorizer.ALLOW_ALL,
+            new LatestMetadata(),
+            InstantSource.system(),
+            node,
+            Runnable::run);
 
     private final GrpcListener listener;
     final ManagedChannel channel;

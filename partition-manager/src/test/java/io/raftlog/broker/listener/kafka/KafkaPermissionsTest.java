@@ -211,7 +211,7 @@ class KafkaPermissionsTest {
     private static KafkaRequest request(AbstractRequest body) {
         var header = new RequestHeader(body.apiKey(), body.version(), "client", 1);
         return new KafkaRequest(
-                KafkaConnection.contextOf(header, "connection", InetAddress.getLoopbackAddress()),
+                KafkaConnection.contextOf(header, Caller.anonymous(InetAddress.getLoopbackAddress(), "connection")),
                 body,
                 new AppendOrder());
     }

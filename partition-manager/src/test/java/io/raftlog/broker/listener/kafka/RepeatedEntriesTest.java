@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.cluster.liveness.Liveness;
@@ -138,7 +139,9 @@ class RepeatedEntriesTest {
         try (Liveness liveness = MemoryBackend.livenessWithoutPeers()) {
             var header = new RequestHeader(body.apiKey(), body.version(), "", 0);
             var request = new KafkaRequest(
-                    KafkaConnection.contextOf(header, "", InetAddress.getLoopbackAddress()), body, new AppendOrder());
+                    KafkaConnection.contextOf(header, Caller.anonymous(InetAddress.getLoopbackAddress(), "")),
+                    body,
+                    new AppendOrder());
             KafkaBackend backend = MemoryBackend.of(node, liveness);
             Reply reply = KafkaListener.apis(backend, new FetchRequests(backend), () -> node.now)
                     .handle(List.of(request))

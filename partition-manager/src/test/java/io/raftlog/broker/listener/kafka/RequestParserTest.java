@@ -3,6 +3,7 @@ package io.raftlog.broker.listener.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.listener.kafka.RequestParser.TooManyEntriesException;
 import io.raftlog.broker.runtime.ListEntries;
 import java.net.InetAddress;
@@ -135,6 +136,7 @@ class RequestParserTest {
     }
 
     private static RequestContext context(ApiKeys key, short version) {
-        return KafkaConnection.contextOf(new RequestHeader(key, version, "", 0), "", InetAddress.getLoopbackAddress());
+        return KafkaConnection.contextOf(
+                new RequestHeader(key, version, "", 0), Caller.anonymous(InetAddress.getLoopbackAddress(), ""));
     }
 }
