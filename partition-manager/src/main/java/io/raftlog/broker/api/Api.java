@@ -84,6 +84,11 @@ public final class Api {
         return authorizer;
     }
 
+    /** Whether the node has started and is not stopping. */
+    public boolean isReady() {
+        return gate.refusal().isEmpty();
+    }
+
     /** Counts a request that its listener could not parse. */
     public void countMalformed(String endpoint, String code) {
         meter.recordResponse(endpoint, code);

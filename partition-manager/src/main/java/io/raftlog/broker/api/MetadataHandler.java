@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -58,6 +59,11 @@ public final class MetadataHandler {
     /** See {@link MetadataAccess#image}. */
     public MetadataImage image() {
         return metadata.image();
+    }
+
+    /** See {@link MetadataAccess#transactionalIdOf}. */
+    public Optional<String> transactionalIdOf(long producerId) {
+        return metadata.transactionalIdOf(producerId);
     }
 
     /** See {@link MetadataAccess#freshImage}. */

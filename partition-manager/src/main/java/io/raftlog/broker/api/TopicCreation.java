@@ -243,6 +243,11 @@ public final class TopicCreation {
         }
     }
 
+    /** Whether {@link #createMissing} is enabled. */
+    public boolean createsMissing() {
+        return createsMissing;
+    }
+
     /** Completes when all automatic creations of these topics have finished, successfully or not. */
     public CompletableFuture<?> awaitCreations(Collection<String> names) {
         return Futures.all(

@@ -1,5 +1,9 @@
 package io.raftlog.broker.api;
 
+import static io.raftlog.broker.access.Permission.Operation.READ;
+import static io.raftlog.broker.access.Permission.Operation.WRITE;
+
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.group.Assignments;
 import io.raftlog.broker.runtime.Protos;
@@ -88,6 +92,13 @@ public final class TransactionHandler {
     public static String transactionalId(BeginTransactionRequest request) {
         return new MemberOfGroup(request.getGroupId(), Protos.uuid("member_id", request.getMemberId()))
                 .transactionalId();
+    }
+
+    /** The permission to use a transactional id. The id of a group member belongs to its group. */
+    public static Permission permission(String transactionalId) {
+        return MemberOfGroup.of(transactionalId)
+                .map(member -> READ.group(member.groupId()))
+                .orElseGet(() -> WRITE.transactionalId(transactionalId));
     }
 
     public CompletableFuture<AbortTransactionResponse> abort(AbortTransactionRequest request) {

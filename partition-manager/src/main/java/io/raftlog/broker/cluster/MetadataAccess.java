@@ -11,6 +11,7 @@ import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.MetadataState;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
+import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -72,6 +73,11 @@ public final class MetadataAccess {
     /** This node's metadata image, which may be stale. */
     public MetadataImage image() {
         return images.latest();
+    }
+
+    /** The transactional id that owns a producer id in this node's copy; empty for a producer without transactions. */
+    public Optional<String> transactionalIdOf(long producerId) {
+        return images.transactions().ofProducer(producerId).map(Transaction::id);
     }
 
     /** The leader of the metadata group; 0 if unknown. */

@@ -198,7 +198,7 @@ final class HeartbeatValidator {
                         .sum();
     }
 
-    private static Stream<String> topics(Subtopology subtopology) {
+    static Stream<String> topics(Subtopology subtopology) {
         return Stream.concat(
                 Stream.concat(subtopology.sourceTopics().stream(), subtopology.repartitionSinkTopics().stream()),
                 Stream.concat(

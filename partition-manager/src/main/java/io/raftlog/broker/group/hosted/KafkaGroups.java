@@ -21,15 +21,18 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -112,6 +115,13 @@ public final class KafkaGroups {
      * expire. Without a minimum timeout, that loop would keep the coordinator's thread busy.
      */
     private static final int MIN_STATIC_REBALANCE_TIMEOUT_MS = 1_000;
+
+    /** Authorizes one topic of a request. */
+    @FunctionalInterface
+    public interface TopicCheck {
+        /** Returns the error for the topic's partitions, or {@code NONE} if the caller has the permission. */
+        Errors of(String topic);
+    }
 
     private final HostedGroups groups;
     private final LatestMetadata images;
@@ -255,16 +265,26 @@ public final class KafkaGroups {
     /**
      * Handles the heartbeat of a streams group. The result names the topology's internal topics that do not exist yet.
      * The caller creates them.
+     *
+     * @param visible whether the member may describe a topic. A response can name any topic of the group's topology,
+     *     whichever topology the member has sent, so the member must be allowed to describe them all
      */
     public CompletableFuture<StreamsGroupHeartbeatResult> streamsHeartbeat(
-            RequestContext context, StreamsGroupHeartbeatRequestData request) {
+            RequestContext context, StreamsGroupHeartbeatRequestData request, Predicate<String> visible) {
         return memberHeartbeat(
                         request.groupId(),
                         request.memberId(),
                         request.memberEpoch(),
                         () -> HeartbeatValidator.validate(request),
                         capacity -> capacity.requireRoomForTasks(request, images.latest()),
-                        guards -> guards.streamsHeartbeat(context, request))
+                        guards -> {
+                            if (request.memberEpoch() >= 0
+                                    && !guards.topologyTopics(request.groupId()).allMatch(visible)) {
+                                throw new TopicAuthorizationException(
+                                        "the group's topology has topics that this user may not describe");
+                            }
+                            return guards.streamsHeartbeat(context, request);
+                        })
                 .exceptionally(failure -> {
                     ApiError error = apiError(failure);
                     var response = new StreamsGroupHeartbeatResponseData()
@@ -272,6 +292,13 @@ public final class KafkaGroups {
                             .setErrorMessage(error.message());
                     return new StreamsGroupHeartbeatResult(response, Map.of());
                 });
+    }
+
+    /** The topics of the topology in a heartbeat; none if it has no topology. */
+    public static Stream<String> topics(StreamsGroupHeartbeatRequestData request) {
+        return Stream.ofNullable(request.topology())
+                .flatMap(topology -> topology.subtopologies().stream())
+                .flatMap(HeartbeatValidator::topics);
     }
 
     private <T> CompletableFuture<T> memberHeartbeat(
@@ -315,19 +342,23 @@ public final class KafkaGroups {
     }
 
     /** Commits offsets. As in Kafka, an empty group id is accepted, because old clients commit without a group. */
-    public CompletableFuture<OffsetCommitResponseData> commit(RequestContext context, OffsetCommitRequestData request) {
+    public CompletableFuture<OffsetCommitResponseData> commit(
+            RequestContext context, OffsetCommitRequestData request, TopicCheck check) {
         boolean byId = OffsetCommitResponse.useTopicIds(context.apiVersion());
         OffsetCommitResponse.Builder response = OffsetCommitResponse.newBuilder(byId);
         List<OffsetCommitRequestTopic> topics = new ArrayList<>();
         for (OffsetCommitRequestTopic requested : request.topics()) {
             Optional<RegisteredTopic> topic = topic(requested.name(), requested.topicId());
-            Errors error = byId && topic.isEmpty() ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            Errors denied = byId && topic.isEmpty()
+                    ? Errors.UNKNOWN_TOPIC_ID
+                    : check.of(topic.map(RegisteredTopic::name).orElse(requested.name()));
             var partitions = existing(
                     topic,
+                    denied,
                     requested.partitions(),
                     OffsetCommitRequestPartition::partitionIndex,
-                    unknown -> response.addPartitions(
-                            requested.topicId(), requested.name(), unknown, Function.identity(), error));
+                    (others, error) -> response.addPartitions(
+                            requested.topicId(), requested.name(), others, Function.identity(), error));
             // Store the topic id, so that the offset does not apply to a recreated topic with the same name.
             topic.filter(found -> !partitions.isEmpty())
                     .ifPresent(found -> topics.add(new OffsetCommitRequestTopic()
@@ -371,6 +402,7 @@ public final class KafkaGroups {
     public CompletableFuture<TxnOffsetCommitResponseData> commitInTransaction(
             RequestContext context,
             TxnOffsetCommitRequestData request,
+            TopicCheck check,
             Supplier<CompletableFuture<Errors>> verification) {
         var response = new TxnOffsetCommitResponse.Builder();
         TxnOffsetCommitRequestData known = request.duplicate().setTopics(new ArrayList<>());
@@ -380,10 +412,10 @@ public final class KafkaGroups {
             topic.ifPresent(found -> topicIds.put(found.name(), found.id()));
             var partitions = existing(
                     topic,
+                    check.of(requested.name()),
                     requested.partitions(),
                     TxnOffsetCommitRequestPartition::partitionIndex,
-                    unknown -> response.addPartitions(
-                            requested.name(), unknown, Function.identity(), Errors.UNKNOWN_TOPIC_OR_PARTITION));
+                    (others, error) -> response.addPartitions(requested.name(), others, Function.identity(), error));
             if (!partitions.isEmpty()) {
                 known.topics()
                         .add(new TxnOffsetCommitRequestTopic()
@@ -427,20 +459,23 @@ public final class KafkaGroups {
      *     (KIP-447)
      */
     public CompletableFuture<OffsetFetchResponseGroup> offsets(
-            RequestContext context, OffsetFetchRequestGroup request, boolean stable) {
+            RequestContext context, OffsetFetchRequestGroup request, boolean stable, TopicCheck check) {
         OffsetFetchRequestGroup known = request.duplicate();
         if (request.memberId() == null && request.memberEpoch() >= 0) {
             // Use an empty member id instead of null. If the request has a member epoch, the Kafka library looks up the
             // member, and a null id would make that lookup throw.
             known.setMemberId("");
         }
-        List<OffsetFetchResponseTopics> unknown = new ArrayList<>();
+        List<OffsetFetchResponseTopics> refused = new ArrayList<>();
         if (request.topics() != null) {
             known.setTopics(new ArrayList<>());
             for (OffsetFetchRequestTopics requested : request.topics()) {
                 Optional<RegisteredTopic> topic = topic(requested.name(), requested.topicId());
-                if (topic.isEmpty() && OffsetFetchRequest.useTopicIds(context.apiVersion())) {
-                    unknown.add(unknownTopicId(requested));
+                Errors error = topic.isEmpty() && OffsetFetchRequest.useTopicIds(context.apiVersion())
+                        ? Errors.UNKNOWN_TOPIC_ID
+                        : check.of(topic.map(RegisteredTopic::name).orElse(requested.name()));
+                if (error != Errors.NONE) {
+                    refused.add(refused(requested, error));
                 } else {
                     // Use a non-zero id for an unknown topic. The zero id would match the offsets of a deleted topic
                     // with the same name.
@@ -457,7 +492,7 @@ public final class KafkaGroups {
         return groups.confirmLeadership()
                 .thenCompose(confirmed -> offsets(known, stable))
                 .thenApply(found -> found.setTopics(
-                        Stream.concat(found.topics().stream(), unknown.stream()).toList()))
+                        Stream.concat(found.topics().stream(), refused.stream()).toList()))
                 .exceptionally(failure -> {
                     Errors error = error(failure);
                     // Old clients treat COORDINATOR_NOT_AVAILABLE as fatal here, but retry after NOT_COORDINATOR.
@@ -475,28 +510,29 @@ public final class KafkaGroups {
                         epoch -> epoch.read("offsets", (operations, end) -> operations.fetchOffsets(request, end)));
     }
 
-    private static OffsetFetchResponseTopics unknownTopicId(OffsetFetchRequestTopics topic) {
+    private static OffsetFetchResponseTopics refused(OffsetFetchRequestTopics topic, Errors error) {
         return new OffsetFetchResponseTopics()
+                .setName(topic.name())
                 .setTopicId(topic.topicId())
                 .setPartitions(topic.partitionIndexes().stream()
                         .map(partition -> new OffsetFetchResponsePartitions()
                                 .setPartitionIndex(partition)
                                 .setCommittedOffset(OffsetFetchResponse.INVALID_OFFSET)
-                                .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code()))
+                                .setErrorCode(error.code()))
                         .toList());
     }
 
     public CompletableFuture<OffsetDeleteResponseData> deleteOffsets(
-            RequestContext context, OffsetDeleteRequestData request) {
+            RequestContext context, OffsetDeleteRequestData request, TopicCheck check) {
         var response = new OffsetDeleteResponse.Builder();
         var known = new OffsetDeleteRequestData().setGroupId(request.groupId());
         for (OffsetDeleteRequestTopic requested : request.topics()) {
             var partitions = existing(
                     images.latest().topic(requested.name()),
+                    check.of(requested.name()),
                     requested.partitions(),
                     OffsetDeleteRequestPartition::partitionIndex,
-                    unknown -> response.addPartitions(
-                            requested.name(), unknown, Function.identity(), Errors.UNKNOWN_TOPIC_OR_PARTITION));
+                    (others, error) -> response.addPartitions(requested.name(), others, Function.identity(), error));
             if (!partitions.isEmpty()) {
                 known.topics()
                         .add(new OffsetDeleteRequestTopic()
@@ -580,13 +616,19 @@ public final class KafkaGroups {
     /**
      * Returns the requested partitions that exist. The Kafka library does not check this itself.
      *
-     * @param unknown receives the indexes of the other partitions; not called if the topic and all its partitions exist
+     * @param denied the error for all partitions, or {@code NONE} if the caller may use the topic
+     * @param refused receives the indexes of the other partitions, and their error; not called if there is no error
      */
     private static <P> List<P> existing(
             Optional<RegisteredTopic> topic,
+            Errors denied,
             List<P> partitions,
             ToIntFunction<P> indexOf,
-            Consumer<List<Integer>> unknown) {
+            BiConsumer<List<Integer>, Errors> refused) {
+        if (denied != Errors.NONE) {
+            refused.accept(partitions.stream().map(indexOf::applyAsInt).toList(), denied);
+            return List.of();
+        }
         int count = topic.map(found -> found.partitions().size()).orElse(0);
         List<P> existing = new ArrayList<>();
         List<Integer> others = new ArrayList<>();
@@ -599,7 +641,7 @@ public final class KafkaGroups {
             }
         }
         if (topic.isEmpty() || !others.isEmpty()) {
-            unknown.accept(others);
+            refused.accept(others, Errors.UNKNOWN_TOPIC_OR_PARTITION);
         }
         return existing;
     }

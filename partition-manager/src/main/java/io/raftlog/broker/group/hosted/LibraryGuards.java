@@ -214,6 +214,13 @@ final class LibraryGuards {
         }
     }
 
+    /** The topics of a streams group's topology; none if there is no such group. */
+    Stream<String> topologyTopics(String groupId) {
+        return groups.find(groupId) instanceof StreamsGroup group
+                ? group.topology().stream().flatMap(topology -> topology.requiredTopics().stream())
+                : Stream.empty();
+    }
+
     private static void requireEndpointFailure(RuntimeException failure) {
         if (Stream.of(failure.getStackTrace())
                 .noneMatch(frame -> frame.getClassName().equals(EndpointToPartitionsManager.class.getName()))) {

@@ -1,5 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
+import static io.raftlog.broker.access.Permission.Operation.READ;
+
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LatestTransaction;
 import io.raftlog.partition.PartitionCheckpoint.Producer;
@@ -36,20 +38,31 @@ final class ActiveProducerRequests {
     void serveIn(KafkaApis apis) {
         apis.<DescribeProducersRequest>serve(
                 ApiKeys.DESCRIBE_PRODUCERS,
-                (context, request) -> CompletableFuture.completedFuture(describe(request.data())));
+                (context, request) ->
+                        CompletableFuture.completedFuture(describe(request.data(), backend.access(context))));
     }
 
-    private DescribeProducersResponseData describe(DescribeProducersRequestData request) {
+    private DescribeProducersResponseData describe(DescribeProducersRequestData request, RequestAccess access) {
         Predicate<String> isKept = Duplicates.limiter(Duplicates.MAX_REPETITIONS);
         return new DescribeProducersResponseData()
                 .setTopics(request.topics().stream()
-                        .map(topic -> new TopicResponse()
-                                .setName(topic.name())
-                                .setPartitions(topic.partitionIndexes().stream()
-                                        .filter(partition -> !Names.isName(topic.name())
-                                                || isKept.test(topic.name() + "/" + partition))
-                                        .map(partition -> describe(topic.name(), partition))
-                                        .toList()))
+                        .map(topic -> describe(topic, isKept, access))
+                        .toList());
+    }
+
+    private TopicResponse describe(
+            DescribeProducersRequestData.TopicRequest topic, Predicate<String> isKept, RequestAccess access) {
+        boolean valid = Names.isName(topic.name());
+        Errors error = valid ? access.check(READ.topic(topic.name())) : Errors.INVALID_TOPIC_EXCEPTION;
+        return new TopicResponse()
+                .setName(topic.name())
+                .setPartitions(topic.partitionIndexes().stream()
+                        .filter(partition -> !valid || isKept.test(topic.name() + "/" + partition))
+                        .map(partition -> error == Errors.NONE
+                                ? describe(topic.name(), partition)
+                                : new PartitionResponse()
+                                        .setPartitionIndex(partition)
+                                        .setErrorCode(error.code()))
                         .toList());
     }
 
@@ -57,9 +70,7 @@ final class ActiveProducerRequests {
         var response = new PartitionResponse().setPartitionIndex(partition);
         Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition);
         Optional<Collection<Producer>> producers = id.flatMap(backend.replicas()::producers);
-        if (!Names.isName(topic)) {
-            return response.setErrorCode(Errors.INVALID_TOPIC_EXCEPTION.code());
-        } else if (id.isEmpty()) {
+        if (id.isEmpty()) {
             return response.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
         } else if (producers.isEmpty()) {
             return response.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());

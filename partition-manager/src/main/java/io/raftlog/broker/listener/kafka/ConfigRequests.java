@@ -1,12 +1,14 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.access.Caller;
+import static io.raftlog.broker.access.Permission.Operation.ALTER_CONFIGS;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE_CONFIGS;
+
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.ConfigChange;
 import io.raftlog.broker.api.ConfigChange.OpType;
 import io.raftlog.broker.api.ConfigChange.Operation;
 import io.raftlog.broker.api.ConfigHandler;
 import io.raftlog.broker.api.RequestMetadata;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.broker.listener.kafka.ConfigResources.Setting;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.Refusal;
@@ -53,7 +55,20 @@ final class ConfigRequests {
 
     private final KafkaBackend backend;
 
-    private record Resource(byte type, String name) {}
+    private record Resource(byte type, String name) {
+        Permission permission(Permission.Operation operation) {
+            return switch (ConfigResource.Type.forId(type)) {
+                case TOPIC -> operation.topic(name);
+                case GROUP -> operation.group(name);
+                default -> operation.cluster();
+            };
+        }
+
+        boolean isVisible(RequestAccess access) {
+            Permission describe = permission(Permission.Operation.DESCRIBE);
+            return describe.resource() instanceof Permission.Resource.Cluster || access.allows(describe);
+        }
+    }
 
     ConfigRequests(KafkaBackend backend) {
         this.backend = backend;
@@ -65,14 +80,15 @@ final class ConfigRequests {
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<DescribeConfigsRequest>serve(ApiKeys.DESCRIBE_CONFIGS, (context, request) -> describe(request.data()));
-        apis.<ListConfigResourcesRequest>serve(ApiKeys.LIST_CONFIG_RESOURCES, (context, request) -> list(request));
+        apis.<DescribeConfigsRequest>serve(
+                ApiKeys.DESCRIBE_CONFIGS, (context, request) -> describe(request.data(), backend.access(context)));
+        apis.<ListConfigResourcesRequest>serve(
+                ApiKeys.LIST_CONFIG_RESOURCES, (context, request) -> list(request, backend.access(context)));
         apis.<IncrementalAlterConfigsRequest>serve(
                 ApiKeys.INCREMENTAL_ALTER_CONFIGS,
-                (context, request) -> alter(CallerPrincipal.callerOf(context), request.data()));
+                (context, request) -> alter(backend.access(context), request.data()));
         apis.<AlterConfigsRequest>serve(
-                ApiKeys.ALTER_CONFIGS,
-                (context, request) -> replace(CallerPrincipal.callerOf(context), request.data()));
+                ApiKeys.ALTER_CONFIGS, (context, request) -> replace(backend.access(context), request.data()));
     }
 
     private ConfigResources ofType(byte type) {
@@ -83,7 +99,15 @@ final class ConfigRequests {
         return resources;
     }
 
-    private CompletableFuture<ListConfigResourcesResponseData> list(ListConfigResourcesRequest request) {
+    /** Returns the resources of the entry's type. Throws if the type is unknown or the caller lacks the permission. */
+    private ConfigResources authorize(Resource resource, Permission.Operation operation, RequestAccess access) {
+        ConfigResources resources = ofType(resource.type());
+        access.require(resource.permission(operation));
+        return resources;
+    }
+
+    private CompletableFuture<ListConfigResourcesResponseData> list(
+            ListConfigResourcesRequest request, RequestAccess access) {
         Set<Byte> supported = request.supportedResourceTypes();
         List<Byte> requested = request.data().resourceTypes();
         if (!supported.containsAll(requested)) {
@@ -94,7 +118,7 @@ final class ConfigRequests {
                 () -> Futures.all((requested.isEmpty() ? supported : Set.copyOf(requested))
                                 .stream()
                                         .sorted(Comparator.reverseOrder())
-                                        .map(this::list)
+                                        .map(type -> list(type, access))
                                         .toList())
                         .thenApply(lists -> new ListConfigResourcesResponseData()
                                 .setConfigResources(
@@ -103,17 +127,20 @@ final class ConfigRequests {
                         .setErrorCode(error.error().code()));
     }
 
-    private CompletableFuture<List<ListConfigResourcesResponseData.ConfigResource>> list(byte type) {
+    private CompletableFuture<List<ListConfigResourcesResponseData.ConfigResource>> list(
+            byte type, RequestAccess access) {
         return ofType(type)
                 .names()
                 .thenApply(names -> names.stream()
+                        .filter(name -> new Resource(type, name).isVisible(access))
                         .map(name -> new ListConfigResourcesResponseData.ConfigResource()
                                 .setResourceType(type)
                                 .setResourceName(name))
                         .toList());
     }
 
-    private CompletableFuture<DescribeConfigsResponseData> describe(DescribeConfigsRequestData request) {
+    private CompletableFuture<DescribeConfigsResponseData> describe(
+            DescribeConfigsRequestData request, RequestAccess access) {
         if (request.resources().stream()
                 .anyMatch(resource ->
                         ConfigResource.Type.forId(resource.resourceType()) == ConfigResource.Type.UNKNOWN)) {
@@ -129,16 +156,22 @@ final class ConfigRequests {
             return refuseAll(request, KafkaErrors.of(tooMany.get().code()), KafkaErrors.message(tooMany.get()));
         }
         var metadata = backend.metadata().forRequest();
-        return ApiResults.forEach(resources, resource -> describe(resource, request, metadata))
+        return ApiResults.forEach(resources, resource -> describe(resource, request, metadata, access))
                 .thenApply(results -> new DescribeConfigsResponseData().setResults(results));
     }
 
     private CompletableFuture<DescribeConfigsResult> describe(
-            DescribeConfigsResource resource, DescribeConfigsRequestData request, RequestMetadata metadata) {
+            DescribeConfigsResource resource,
+            DescribeConfigsRequestData request,
+            RequestMetadata metadata,
+            RequestAccess access) {
         Set<String> keys =
                 resource.configurationKeys() == null ? Set.of() : new HashSet<>(resource.configurationKeys());
         return ApiResults.attempt(
-                () -> ofType(resource.resourceType())
+                () -> authorize(
+                                new Resource(resource.resourceType(), resource.resourceName()),
+                                DESCRIBE_CONFIGS,
+                                access)
                         .describe(resource.resourceName(), metadata)
                         .thenApply(settings -> result(resource)
                                 .setConfigs(settings.stream()
@@ -188,14 +221,14 @@ final class ConfigRequests {
     }
 
     private CompletableFuture<IncrementalAlterConfigsResponseData> alter(
-            Caller caller, IncrementalAlterConfigsRequestData request) {
+            RequestAccess access, IncrementalAlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
         var metadata = backend.metadata().forRequest();
         return ApiResults.forEach(
                         request.resources(),
                         entry -> alter(
-                                        caller,
+                                        access,
                                         new Resource(entry.resourceType(), entry.resourceName()),
                                         duplicates,
                                         () -> change(entry),
@@ -226,14 +259,14 @@ final class ConfigRequests {
         return new Operation(OpType.valueOf(known.name()), key, value);
     }
 
-    private CompletableFuture<AlterConfigsResponseData> replace(Caller caller, AlterConfigsRequestData request) {
+    private CompletableFuture<AlterConfigsResponseData> replace(RequestAccess access, AlterConfigsRequestData request) {
         Set<Resource> duplicates =
                 Duplicates.of(request.resources(), entry -> new Resource(entry.resourceType(), entry.resourceName()));
         var metadata = backend.metadata().forRequest();
         return ApiResults.forEach(
                         request.resources(),
                         entry -> alter(
-                                        caller,
+                                        access,
                                         new Resource(entry.resourceType(), entry.resourceName()),
                                         duplicates,
                                         () -> change(entry),
@@ -256,7 +289,7 @@ final class ConfigRequests {
     }
 
     private CompletableFuture<ApiError> alter(
-            Caller caller,
+            RequestAccess access,
             Resource resource,
             Set<Resource> duplicates,
             Supplier<ConfigChange> change,
@@ -267,8 +300,8 @@ final class ConfigRequests {
                     new ApiError(Errors.INVALID_REQUEST, "the request names this resource more than once"));
         }
         return ApiResults.attempt(
-                () -> ofType(resource.type())
-                        .alter(caller, resource.name(), change.get(), validateOnly, metadata)
+                () -> authorize(resource, ALTER_CONFIGS, access)
+                        .alter(access.caller(), resource.name(), change.get(), validateOnly, metadata)
                         .thenApply(done -> ApiError.NONE),
                 error -> error);
     }

@@ -40,10 +40,11 @@ final class ElectionRequests {
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<ElectLeadersRequest>serve(ApiKeys.ELECT_LEADERS, (context, request) -> elect(request));
+        apis.<ElectLeadersRequest>serve(
+                ApiKeys.ELECT_LEADERS, (context, request) -> elect(request, backend.access(context)));
     }
 
-    private CompletableFuture<ElectLeadersResponseData> elect(ElectLeadersRequest body) {
+    private CompletableFuture<ElectLeadersResponseData> elect(ElectLeadersRequest body, RequestAccess access) {
         ElectLeadersRequestData request = body.data();
         boolean none =
                 request.topicPartitions() != null && request.topicPartitions().isEmpty();
@@ -74,8 +75,12 @@ final class ElectionRequests {
                                 .setPartitionId(index))
                         .filter(result -> !all || result.errorCode() != Errors.ELECTION_NOT_NEEDED.code())
                         .toList();
-                response.replicaElectionResults()
-                        .add(new ReplicaElectionResult().setTopic(topic.topic()).setPartitionResult(results));
+                if (!all || access.sees(topic.topic())) {
+                    response.replicaElectionResults()
+                            .add(new ReplicaElectionResult()
+                                    .setTopic(topic.topic())
+                                    .setPartitionResult(results));
+                }
             }
             return response;
         });

@@ -1,5 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
+import static io.raftlog.broker.access.Permission.Operation.READ;
+
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchReply.Fetched;
@@ -12,7 +14,9 @@ import io.raftlog.partition.Isolation;
 import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -51,7 +55,7 @@ final class FetchRequests extends KafkaEndpoint {
     private static final long SESSION_PARTITION_BYTES = 512;
 
     /** A partition of a request, and its part of the response. */
-    private record Entry(PartitionId id, FetchPartition requested, PartitionData data) {
+    private record Entry(String topic, PartitionId id, FetchPartition requested, PartitionData data) {
         boolean isReadable() {
             return data.errorCode() == Errors.NONE.code() && !FetchResponse.isDivergingEpoch(data);
         }
@@ -89,7 +93,7 @@ final class FetchRequests extends KafkaEndpoint {
 
     @Override
     public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
-        return fetch((FetchRequest) request.body(), Errors.NONE);
+        return fetch(request, Errors.NONE);
     }
 
     /**
@@ -98,14 +102,16 @@ final class FetchRequests extends KafkaEndpoint {
      */
     @Override
     CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
-        return fetch((FetchRequest) request.body(), KafkaErrors.of(refusal.code()));
+        return fetch(request, KafkaErrors.of(refusal.code()));
     }
 
     /** @param refused the error to return for every valid partition, or {@code NONE} to read the partitions */
-    private CompletableFuture<Reply> fetch(FetchRequest body, Errors refused) {
+    private CompletableFuture<Reply> fetch(KafkaRequest received, Errors refused) {
+        var body = (FetchRequest) received.body();
+        RequestAccess access = backend.access(received.context());
         FetchRequestData request = body.data();
         short version = body.version();
-        FetchSessions.Lookup lookup = sessions.begin(request, version >= HAS_TOPIC_ID);
+        FetchSessions.Lookup lookup = sessions.begin(access.caller().principal(), request, version >= HAS_TOPIC_ID);
         if (lookup instanceof FetchSessions.Refused invalid) {
             return CompletableFuture.completedFuture(Reply.of(
                     new FetchResponseData().setErrorCode(invalid.error().code())));
@@ -122,6 +128,9 @@ final class FetchRequests extends KafkaEndpoint {
         var response = new FetchResponseData();
         List<Entry> entries = new ArrayList<>();
         for (FetchTopic topic : session.topics()) {
+            // Authorize all topics of the session, not only those in the request, because ACLs change.
+            Optional<String> name = backend.topicName(topic.topic(), topic.topicId(), version >= HAS_TOPIC_ID);
+            Errors denied = access.check(READ, name);
             List<PartitionData> partitions = new ArrayList<>();
             for (FetchPartition partition : topic.partitions()) {
                 PartitionData data = new PartitionData()
@@ -129,9 +138,13 @@ final class FetchRequests extends KafkaEndpoint {
                         .setHighWatermark(-1)
                         .setRecords(MemoryRecords.EMPTY);
                 partitions.add(data);
+                if (denied != Errors.NONE) {
+                    data.setErrorCode(denied.code());
+                    continue;
+                }
                 Optional<PartitionId> id = backend.partition(topic.topic(), topic.topicId(), partition.partition());
-                Errors error = id.map(known -> check(known, partition, request))
-                        .orElseGet(() -> backend.unknown(topic.topicId(), version >= HAS_TOPIC_ID));
+                Errors error =
+                        id.map(known -> check(known, partition, request)).orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
                 if (id.isEmpty()) {
                     data.setErrorCode(error.code());
                 } else if (error != Errors.NONE) {
@@ -139,7 +152,7 @@ final class FetchRequests extends KafkaEndpoint {
                 } else if (refused != Errors.NONE) {
                     setError(data, id.get(), refused, version, response);
                 } else {
-                    entries.add(new Entry(id.get(), partition, data));
+                    entries.add(new Entry(name.orElseThrow(), id.get(), partition, data));
                 }
             }
             response.responses()
@@ -156,7 +169,7 @@ final class FetchRequests extends KafkaEndpoint {
                 .map(entry -> validateLastFetchedEpoch(entry, version, response))
                 .toArray(CompletableFuture[]::new);
         CompletableFuture.allOf(validated)
-                .thenRun(() -> read(request, response, entries, version, session, reply))
+                .thenRun(() -> read(body, access, response, entries, session, reply))
                 .exceptionally(failure -> {
                     reply.completeExceptionally(failure);
                     return null;
@@ -205,12 +218,13 @@ final class FetchRequests extends KafkaEndpoint {
     }
 
     private void read(
-            FetchRequestData request,
+            FetchRequest body,
+            RequestAccess access,
             FetchResponseData response,
             List<Entry> entries,
-            short version,
             FetchSession session,
             CompletableFuture<Reply> reply) {
+        FetchRequestData request = body.data();
         List<Entry> readable = entries.stream().filter(Entry::isReadable).toList();
         // Do not wait if a partition has an error, so that the client sees the error at once.
         boolean allReadable = readable.size()
@@ -231,8 +245,18 @@ final class FetchRequests extends KafkaEndpoint {
                 reply.completeExceptionally(failure);
                 return;
             }
+            // Authorize again, because an ACL may have been deleted while the fetch waited.
+            Map<String, Errors> denied = new HashMap<>();
             for (int i = 0; i < readable.size(); i++) {
-                fill(readable.get(i).data(), fetched.partitions().get(i), isolation, version, response);
+                Entry entry = readable.get(i);
+                Errors error = denied.computeIfAbsent(
+                        entry.topic(),
+                        topic -> access.allows(READ.topic(topic)) ? Errors.NONE : access.check(READ.topic(topic)));
+                if (error == Errors.NONE) {
+                    fill(entry.data(), fetched.partitions().get(i), isolation, body.version(), response);
+                } else {
+                    entry.data().setErrorCode(error.code());
+                }
             }
             if (FetchRequest.isValidBrokerId(FetchRequest.replicaId(request))) {
                 response.nodeEndpoints().clear(); // Kafka sends endpoints only to consumers.

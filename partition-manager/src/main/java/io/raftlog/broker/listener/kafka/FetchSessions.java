@@ -30,7 +30,7 @@ final class FetchSessions {
 
     record Refused(Errors error) implements Lookup {}
 
-    private record Entry(FetchSession session, long lastUsedNanos) {}
+    private record Entry(FetchSession session, String principal, long lastUsedNanos) {}
 
     private final int maxPartitions;
     private final RandomGenerator random;
@@ -54,11 +54,13 @@ final class FetchSessions {
      * Finds or creates the session of a request, and applies the request's changes. A sessionless request gets a
      * temporary session.
      *
+     * @param principal the caller. A session of another principal counts as unknown, because its id can be guessed
      * @param byTopicId whether the request names topics by id
      */
-    synchronized Lookup begin(FetchRequestData request, boolean byTopicId) {
+    synchronized Lookup begin(String principal, FetchRequestData request, boolean byTopicId) {
         FetchMetadata metadata = new FetchMetadata(request.sessionId(), request.sessionEpoch());
-        Entry earlier = cache.get(metadata.sessionId());
+        Entry cached = cache.get(metadata.sessionId());
+        Entry earlier = cached != null && cached.principal().equals(principal) ? cached : null;
         FetchSession session;
         if (metadata.isFull()) {
             session = new FetchSession(newId(), byTopicId);
@@ -83,7 +85,7 @@ final class FetchSessions {
         } else if (metadata.epoch() != FetchMetadata.FINAL_EPOCH
                 && session.weight() <= MAX_WEIGHT
                 && evictFor(session.weight())) {
-            cache.put(session.id(), new Entry(session, nanoTime.getAsLong()));
+            cache.put(session.id(), new Entry(session, principal, nanoTime.getAsLong()));
             partitions += session.weight();
         }
         return session;

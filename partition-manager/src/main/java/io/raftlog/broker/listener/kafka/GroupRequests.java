@@ -1,13 +1,17 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.access.Caller;
+import static io.raftlog.broker.access.Permission.Operation.DELETE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+import static io.raftlog.broker.access.Permission.Operation.READ;
+
 import io.raftlog.broker.api.GroupHandler;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.Names;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -15,25 +19,23 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
-import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
-import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.ConsumerGroupDescribeRequest;
+import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.DeleteGroupsRequest;
-import org.apache.kafka.common.requests.DescribeGroupsRequest;
 import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 import org.apache.kafka.common.requests.HeartbeatRequest;
@@ -41,13 +43,11 @@ import org.apache.kafka.common.requests.JoinGroupRequest;
 import org.apache.kafka.common.requests.JoinGroupResponse;
 import org.apache.kafka.common.requests.LeaveGroupRequest;
 import org.apache.kafka.common.requests.LeaveGroupResponse;
-import org.apache.kafka.common.requests.ListGroupsRequest;
 import org.apache.kafka.common.requests.OffsetCommitRequest;
 import org.apache.kafka.common.requests.OffsetDeleteRequest;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.apache.kafka.common.requests.OffsetFetchResponse;
 import org.apache.kafka.common.requests.RequestContext;
-import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
 import org.apache.kafka.common.requests.StreamsGroupHeartbeatRequest;
 import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
 import org.apache.kafka.common.requests.SyncGroupRequest;
@@ -89,8 +89,8 @@ final class GroupRequests {
     void serveIn(KafkaApis apis) {
         apis.<FindCoordinatorRequest>serve(
                 ApiKeys.FIND_COORDINATOR,
-                (context, request) ->
-                        CompletableFuture.completedFuture(coordinators(request.data(), request.version())));
+                (context, request) -> CompletableFuture.completedFuture(
+                        coordinators(request.data(), request.version(), backend.access(context))));
         apis.<JoinGroupRequest>serve(
                 ApiKeys.JOIN_GROUP,
                 (context, request) -> groups.join(context, request.data())
@@ -102,38 +102,55 @@ final class GroupRequests {
                 ApiKeys.LEAVE_GROUP,
                 (context, request) -> groups.leave(context, request.normalizedData())
                         .thenApply(left -> new LeaveGroupResponse(left, request.version()).data()));
-        apis.<StreamsGroupHeartbeatRequest>serve(
-                ApiKeys.STREAMS_GROUP_HEARTBEAT,
-                (context, request) -> groups.streamsHeartbeat(context, request.data())
-                        .thenCompose(result -> createInternalTopics(
-                                CallerPrincipal.callerOf(context),
-                                result.creatableTopics().values(),
-                                result.data())));
+        apis.<StreamsGroupHeartbeatRequest>serve(ApiKeys.STREAMS_GROUP_HEARTBEAT, (context, request) -> {
+            RequestAccess access = backend.access(context);
+            return groups.streamsHeartbeat(context, request.data(), access::sees)
+                    .thenCompose(result -> createInternalTopics(
+                            access, result.creatableTopics().values(), result.data()));
+        });
         apis.<ConsumerGroupHeartbeatRequest>serve(
                 ApiKeys.CONSUMER_GROUP_HEARTBEAT,
                 (context, request) -> groups.consumerHeartbeat(context, request.data()));
         apis.<OffsetCommitRequest>serve(
-                ApiKeys.OFFSET_COMMIT, (context, request) -> groups.commit(context, request.data()));
+                ApiKeys.OFFSET_COMMIT, (context, request) -> groups.commit(context, request.data(), reading(context)));
         apis.<OffsetFetchRequest>serve(ApiKeys.OFFSET_FETCH, this::offsets);
         apis.<OffsetDeleteRequest>serve(
-                ApiKeys.OFFSET_DELETE, (context, request) -> groups.deleteOffsets(context, request.data()));
-        apis.<ListGroupsRequest>serve(ApiKeys.LIST_GROUPS, (context, request) -> groups.list(request.data()));
-        apis.<DescribeGroupsRequest>serve(ApiKeys.DESCRIBE_GROUPS, this::describe);
-        apis.<ConsumerGroupDescribeRequest>serve(
-                ApiKeys.CONSUMER_GROUP_DESCRIBE, (context, request) -> describe(request));
-        apis.<StreamsGroupDescribeRequest>serve(
-                ApiKeys.STREAMS_GROUP_DESCRIBE, (context, request) -> describe(request));
-        apis.<DeleteGroupsRequest>serve(
-                ApiKeys.DELETE_GROUPS,
-                (context, request) -> groups.delete(context, request.data().groupsNames()));
+                ApiKeys.OFFSET_DELETE,
+                (context, request) -> groups.deleteOffsets(context, request.data(), reading(context)));
+        apis.<DeleteGroupsRequest>serve(ApiKeys.DELETE_GROUPS, this::delete);
+    }
+
+    private KafkaGroups.TopicCheck reading(RequestContext context) {
+        RequestAccess access = backend.access(context);
+        return topic -> access.check(READ.topic(topic));
+    }
+
+    private CompletableFuture<DeleteGroupsResponseData> delete(RequestContext context, DeleteGroupsRequest request) {
+        RequestAccess access = backend.access(context);
+        List<String> allowed = new ArrayList<>();
+        List<DeletableGroupResult> denied = new ArrayList<>();
+        for (String id : new LinkedHashSet<>(request.data().groupsNames())) {
+            Errors error = access.check(DELETE.group(id));
+            if (error == Errors.NONE) {
+                allowed.add(id);
+            } else {
+                denied.add(new DeletableGroupResult().setGroupId(id).setErrorCode(error.code()));
+            }
+        }
+        return groups.delete(context, allowed).thenApply(response -> {
+            response.results().addAll(denied);
+            return response;
+        });
     }
 
     /** Handles FindCoordinator. The coordinator of every group and transaction is the leader of the metadata group. */
-    private FindCoordinatorResponseData coordinators(FindCoordinatorRequestData request, short version) {
+    private FindCoordinatorResponseData coordinators(
+            FindCoordinatorRequestData request, short version, RequestAccess access) {
         boolean batched = version >= FIRST_BATCHED_FIND_COORDINATOR;
         List<String> keys = batched ? request.coordinatorKeys() : List.of(request.key());
-        List<Coordinator> coordinators =
-                keys.stream().map(key -> coordinator(key, request.keyType())).toList();
+        List<Coordinator> coordinators = keys.stream()
+                .map(key -> coordinator(key, request.keyType(), access))
+                .toList();
         var response = new FindCoordinatorResponseData();
         if (batched) {
             return response.setCoordinators(coordinators);
@@ -146,12 +163,17 @@ final class GroupRequests {
                 .setPort(one.port());
     }
 
-    private Coordinator coordinator(String key, byte type) {
+    private Coordinator coordinator(String key, byte type, RequestAccess access) {
         Coordinator response =
                 new Coordinator().setKey(key).setNodeId(-1).setHost("").setPort(-1);
         if (type != CoordinatorType.GROUP.id() && type != CoordinatorType.TRANSACTION.id()) {
             return response.setErrorCode(Errors.INVALID_REQUEST.code())
                     .setErrorMessage("this version of raftlog has no share groups");
+        }
+        ApiError denied = access.explain(
+                type == CoordinatorType.GROUP.id() ? DESCRIBE.group(key) : DESCRIBE.transactionalId(key));
+        if (denied.isFailure()) {
+            return response.setErrorCode(denied.error().code()).setErrorMessage(denied.message());
         }
         Optional<Broker> coordinator = backend.broker(backend.metadata().coordinatorId());
         if (coordinator.isEmpty()) {
@@ -175,13 +197,13 @@ final class GroupRequests {
      * heartbeat, so a failed creation is retried. The reason for a failure is added to the status that the member logs.
      */
     private CompletableFuture<StreamsGroupHeartbeatResponseData> createInternalTopics(
-            Caller caller, Collection<CreatableTopic> missing, StreamsGroupHeartbeatResponseData response) {
+            RequestAccess access, Collection<CreatableTopic> missing, StreamsGroupHeartbeatResponseData response) {
         if (missing.isEmpty()) {
             return CompletableFuture.completedFuture(response);
         }
         var request = new CreateTopicsRequestData().setTimeoutMs(CREATE_TOPICS_TIMEOUT_MS);
         missing.forEach(topic -> request.topics().add(topic.duplicate()));
-        return topics.create(caller, request).thenApply(created -> {
+        return topics.create(access, request).thenApply(created -> {
             String failures = created.topics().stream()
                     .filter(topic -> !CREATED.contains(Errors.forCode(topic.errorCode())))
                     .map(topic -> "; cannot create " + topic.name() + ": " + topic.errorMessage())
@@ -193,48 +215,32 @@ final class GroupRequests {
         });
     }
 
-    private CompletableFuture<DescribeGroupsResponseData> describe(
-            RequestContext context, DescribeGroupsRequest request) {
-        return groups.describe(context, Duplicates.limit(request.data().groups()))
-                .thenApply(described -> {
-                    described.forEach(group -> group.setAuthorizedOperations(
-                            operations(request.data().includeAuthorizedOperations(), group.errorCode())));
-                    return new DescribeGroupsResponseData().setGroups(described);
-                });
-    }
-
-    private CompletableFuture<ConsumerGroupDescribeResponseData> describe(ConsumerGroupDescribeRequest request) {
-        return groups.describeConsumerGroups(Duplicates.limit(request.data().groupIds()))
-                .thenApply(described -> {
-                    described.forEach(group -> group.setAuthorizedOperations(
-                            operations(request.data().includeAuthorizedOperations(), group.errorCode())));
-                    return new ConsumerGroupDescribeResponseData().setGroups(described);
-                });
-    }
-
-    private CompletableFuture<StreamsGroupDescribeResponseData> describe(StreamsGroupDescribeRequest request) {
-        return groups.describeStreamsGroups(Duplicates.limit(request.data().groupIds()))
-                .thenApply(described -> {
-                    described.forEach(group -> group.setAuthorizedOperations(
-                            operations(request.data().includeAuthorizedOperations(), group.errorCode())));
-                    return new StreamsGroupDescribeResponseData().setGroups(described);
-                });
-    }
-
-    private static int operations(boolean requested, short errorCode) {
-        return AuthorizedOperations.GROUP.field(requested && errorCode == Errors.NONE.code());
-    }
-
     private CompletableFuture<OffsetFetchResponseData> offsets(RequestContext context, OffsetFetchRequest request) {
         List<OffsetFetchRequestGroup> requested = Duplicates.limit(request.groups(), OffsetFetchRequestGroup::groupId);
         requested.forEach(GroupRequests::limitRepetitions);
+        RequestAccess access = backend.access(context);
         return Futures.inBatches(
                         requested,
                         GroupHandler.MAX_GROUPS_IN_FLIGHT,
-                        group -> groups.offsets(context, group, request.requireStable()))
+                        group -> offsets(context, group, request.requireStable(), access))
                 .thenApply(all -> new OffsetFetchResponse.Builder(all)
                         .build(request.version())
                         .data());
+    }
+
+    private CompletableFuture<OffsetFetchResponseData.OffsetFetchResponseGroup> offsets(
+            RequestContext context, OffsetFetchRequestGroup group, boolean stable, RequestAccess access) {
+        Errors denied = access.check(DESCRIBE.group(group.groupId()));
+        if (denied != Errors.NONE) {
+            return CompletableFuture.completedFuture(
+                    OffsetFetchResponse.groupError(group, denied, context.apiVersion()));
+        }
+        return groups.offsets(context, group, stable, topic -> access.check(DESCRIBE.topic(topic)))
+                .thenApply(found -> group.topics() == null
+                        ? found.setTopics(found.topics().stream()
+                                .filter(topic -> access.sees(topic.name()))
+                                .toList())
+                        : found);
     }
 
     /**

@@ -20,6 +20,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.RequestContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,11 +107,13 @@ public record KafkaBackend(
                 .map(topic -> topic.partitionId(partition));
     }
 
-    /** The error for a partition that {@link #partition} does not find. */
-    Errors unknown(Uuid topicId, boolean byTopicId) {
-        return byTopicId && topic(null, topicId).isEmpty()
-                ? Errors.UNKNOWN_TOPIC_ID
-                : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+    /** The name by which a request's topic is authorized; empty if the request has an id that no topic has. */
+    Optional<String> topicName(String name, Uuid id, boolean byId) {
+        return byId ? topic(null, id).map(RegisteredTopic::name) : Optional.of(name);
+    }
+
+    RequestAccess access(RequestContext context) {
+        return new RequestAccess(api, context);
     }
 
     /** See {@link ReplicaHandler#checkLeaderEpoch}. A client without an epoch sends {@link #NO_LEADER_EPOCH}. */

@@ -1,13 +1,18 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Denials;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Endpoint;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -18,17 +23,25 @@ import org.apache.kafka.common.protocol.Errors;
  * <p>An instance that keeps state is confined to the connection's event loop.
  */
 abstract class KafkaEndpoint implements Endpoint<KafkaRequest, Reply> {
-    private final String name;
+    private static final Map<ApiKeys, String> NAMES =
+            Stream.of(ApiKeys.values()).collect(Collectors.toUnmodifiableMap(key -> key, key -> "kafka." + key.name));
+
+    private final ApiKeys key;
     private final KafkaPermissions.Rule rule;
 
     KafkaEndpoint(ApiKeys key) {
-        this.name = "kafka." + key.name;
+        this.key = key;
         this.rule = KafkaPermissions.of(key);
+    }
+
+    /** The name of a request in the metrics and the audit log. */
+    static String nameOf(ApiKeys key) {
+        return Objects.requireNonNull(NAMES.get(key));
     }
 
     @Override
     public final String name() {
-        return name;
+        return nameOf(key);
     }
 
     @Override
@@ -43,14 +56,23 @@ abstract class KafkaEndpoint implements Endpoint<KafkaRequest, Reply> {
 
     @Override
     public final CompletableFuture<Reply> refuse(KafkaRequest request, Refusal refusal) {
-        return refusal.code() == ErrorCode.NOT_READY
-                ? notReady(request, refusal)
-                : errorReply(request, KafkaErrors.of(refusal.code()), refusal);
+        return notReady(request, refusal);
+    }
+
+    @Override
+    public final CompletableFuture<Reply> handleDenied(Caller caller, KafkaRequest request, Denials denials) {
+        return errorReply(
+                request, KafkaErrors.ofDenied(denials.permissions().iterator().next()), denials.first());
     }
 
     /** Responds to a request that arrives while the node is starting or stopping. */
     CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
-        return errorReply(request, requiresReadyNode() ? rule.notReady() : KafkaErrors.of(refusal.code()), refusal);
+        // A request that needs no ready node gets here only in place of a denial.
+        Errors error = requiresReadyNode()
+                ? rule.notReady()
+                : KafkaErrors.retriableInPlaceOf(
+                        KafkaErrors.ofDenied(permissions(request).get(0)));
+        return errorReply(request, error, refusal);
     }
 
     private static CompletableFuture<Reply> errorReply(KafkaRequest request, Errors error, Refusal refusal) {

@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.access.Permission;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
@@ -20,6 +21,28 @@ final class KafkaErrors {
      */
     static Errors ofController(ErrorCode code) {
         return code == ErrorCode.NOT_READY ? Errors.NOT_CONTROLLER : of(code);
+    }
+
+    /** The error for a missing permission, which depends on the type of its resource. */
+    static Errors ofDenied(Permission permission) {
+        Permission.Resource resource = permission.resource();
+        if (resource instanceof Permission.Resource.Topic || resource instanceof Permission.Resource.Records) {
+            return Errors.TOPIC_AUTHORIZATION_FAILED;
+        } else if (resource instanceof Permission.Resource.Group) {
+            return Errors.GROUP_AUTHORIZATION_FAILED;
+        } else if (resource instanceof Permission.Resource.TransactionalId) {
+            return Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+        }
+        return Errors.CLUSTER_AUTHORIZATION_FAILED;
+    }
+
+    /** An error that clients retry where they would otherwise get the given result of {@link #ofDenied}. */
+    static Errors retriableInPlaceOf(Errors denied) {
+        return switch (denied) {
+            case TOPIC_AUTHORIZATION_FAILED -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            case CLUSTER_AUTHORIZATION_FAILED -> Errors.REQUEST_TIMED_OUT;
+            default -> Errors.COORDINATOR_NOT_AVAILABLE;
+        };
     }
 
     /** The error for a topic name that is not found. */

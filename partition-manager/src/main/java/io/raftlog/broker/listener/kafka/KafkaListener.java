@@ -76,6 +76,7 @@ public final class KafkaListener implements AutoCloseable {
         var topics = new TopicRequests(backend);
         topics.serveIn(apis);
         new GroupRequests(backend, topics).serveIn(apis);
+        new GroupListRequests(backend).serveIn(apis);
         new TopicDeletionRequests(backend).serveIn(apis);
         new TopicPartitionsRequests(backend).serveIn(apis);
         new ConfigRequests(backend).serveIn(apis);

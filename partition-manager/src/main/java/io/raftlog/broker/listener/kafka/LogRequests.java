@@ -1,5 +1,8 @@
 package io.raftlog.broker.listener.kafka;
 
+import static io.raftlog.broker.access.Permission.Operation.DELETE;
+
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.ReplicaHandler;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
@@ -51,17 +54,18 @@ final class LogRequests {
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<DeleteRecordsRequest>serve(ApiKeys.DELETE_RECORDS, (context, request) -> trim(request.data()));
+        apis.<DeleteRecordsRequest>serve(
+                ApiKeys.DELETE_RECORDS, (context, request) -> trim(request.data(), backend.access(context)));
         apis.<DescribeLogDirsRequest>serve(
                 ApiKeys.DESCRIBE_LOG_DIRS,
-                (context, request) -> CompletableFuture.completedFuture(
-                        new DescribeLogDirsResponseData().setResults(List.of(directory(request.data())))));
+                (context, request) -> CompletableFuture.completedFuture(new DescribeLogDirsResponseData()
+                        .setResults(List.of(directory(request.data(), backend.access(context))))));
         apis.<AlterReplicaLogDirsRequest>serve(
                 ApiKeys.ALTER_REPLICA_LOG_DIRS,
                 (context, request) -> CompletableFuture.completedFuture(alterLogDirs(request.data())));
     }
 
-    private CompletableFuture<DeleteRecordsResponseData> trim(DeleteRecordsRequestData request) {
+    private CompletableFuture<DeleteRecordsResponseData> trim(DeleteRecordsRequestData request, RequestAccess access) {
         var response = new DeleteRecordsResponseData();
         List<CompletableFuture<?>> trimmed = new ArrayList<>();
         RequestedPartitions.byTopic(
@@ -72,12 +76,17 @@ final class LogRequests {
                 .forEach((topic, partitions) -> {
                     var results = new DeleteRecordsTopicResult().setName(topic);
                     response.topics().add(results);
+                    Errors denied = access.check(DELETE.records(new Permission.Resource.Topic(topic)));
                     for (DeleteRecordsPartition partition : partitions.values()) {
                         var result = new DeleteRecordsPartitionResult()
                                 .setPartitionIndex(partition.partitionIndex())
                                 .setLowWatermark(DeleteRecordsResponse.INVALID_LOW_WATERMARK);
                         results.partitions().add(result);
-                        trimmed.add(trim(topic, partition, result));
+                        if (denied == Errors.NONE) {
+                            trimmed.add(trim(topic, partition, result));
+                        } else {
+                            result.setErrorCode(denied.code());
+                        }
                     }
                 });
         return Futures.all(trimmed).thenApply(done -> response);
@@ -98,7 +107,7 @@ final class LogRequests {
                                         .code()));
     }
 
-    private DescribeLogDirsResult directory(DescribeLogDirsRequestData request) {
+    private DescribeLogDirsResult directory(DescribeLogDirsRequestData request, RequestAccess access) {
         Path directory = backend.config().dataDirectory();
         var result = new DescribeLogDirsResult().setLogDir(directory.toString());
         for (RegisteredTopic topic : backend.metadata().image().topics().values()) {
@@ -113,7 +122,7 @@ final class LogRequests {
                     size(topic.partitionId(partition)).ifPresent(partitions::add);
                 }
             }
-            if (!partitions.isEmpty()) {
+            if (!partitions.isEmpty() && access.sees(topic.name())) {
                 result.topics()
                         .add(new DescribeLogDirsTopic().setName(topic.name()).setPartitions(partitions));
             }

@@ -1,8 +1,10 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.access.Caller;
+import static io.raftlog.broker.access.Permission.Operation.CREATE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.TopicCreation;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Layout;
 import io.raftlog.metadata.MetadataImage;
@@ -55,18 +57,21 @@ final class MetadataRequests {
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<MetadataRequest>serve(
-                ApiKeys.METADATA, (context, request) -> metadata(CallerPrincipal.callerOf(context), request));
+        apis.<MetadataRequest>serve(ApiKeys.METADATA, (context, request) -> metadata(backend.access(context), request));
         apis.<DescribeClusterRequest>serve(
                 ApiKeys.DESCRIBE_CLUSTER,
-                (context, request) -> CompletableFuture.completedFuture(cluster(request.data())));
+                (context, request) ->
+                        CompletableFuture.completedFuture(cluster(request.data(), backend.access(context))));
     }
 
-    private CompletableFuture<MetadataResponseData> metadata(Caller caller, MetadataRequest request) {
+    private CompletableFuture<MetadataResponseData> metadata(RequestAccess access, MetadataRequest request) {
         if (request.isAllTopics()) {
             return CompletableFuture.completedFuture(response(
+                    access,
                     request,
-                    backend.metadata().image().topics().values().stream().map(this::topic)));
+                    backend.metadata().image().topics().values().stream()
+                            .filter(topic -> access.sees(topic.name()))
+                            .map(this::topic)));
         }
         List<Uuid> ids = request.data().topics().stream()
                 .map(MetadataRequestTopic::topicId)
@@ -83,35 +88,57 @@ final class MetadataRequests {
                     request.getErrorResponse(Errors.INVALID_REQUEST.exception()).data());
         }
         // As in Kafka, topic names are ignored if the request has topic ids.
-        return ids.isEmpty() ? byName(caller, request, names) : byId(request, ids);
+        return ids.isEmpty() ? byName(access, request, names) : byId(access, request, ids);
     }
 
-    private CompletableFuture<MetadataResponseData> byName(Caller caller, MetadataRequest request, List<String> names) {
+    private CompletableFuture<MetadataResponseData> byName(
+            RequestAccess access, MetadataRequest request, List<String> names) {
+        List<MetadataResponseTopic> denied = new ArrayList<>();
+        List<String> allowed = new ArrayList<>(names);
+        allowed.removeIf(name -> deny(name, access.check(DESCRIBE.topic(name)), denied));
         return backend.metadata()
-                .imageWith(names)
+                .imageWith(allowed)
                 .thenCompose(image -> {
-                    if (request.allowAutoTopicCreation()) {
-                        creation.createMissing(caller, names);
+                    if (request.allowAutoTopicCreation() && creation.createsMissing()) {
+                        allowed.removeIf(name ->
+                                image.topic(name).isEmpty() && deny(name, access.check(CREATE.topic(name)), denied));
+                        creation.createMissing(access.caller(), allowed);
                     }
-                    return creation.awaitCreations(names);
+                    return creation.awaitCreations(allowed);
                 })
-                .thenCompose(created -> withLeaders(image -> names.stream().map(image::topic)))
+                .thenCompose(created -> withLeaders(image -> allowed.stream().map(image::topic)))
                 .thenApply(image -> response(
+                        access,
                         request,
-                        names.stream()
-                                .map(name -> image.topic(name).map(this::topic).orElseGet(() -> unknown(name)))));
+                        Stream.concat(
+                                allowed.stream()
+                                        .map(name -> image.topic(name)
+                                                .map(this::topic)
+                                                .orElseGet(() -> unknown(name))),
+                                denied.stream())));
     }
 
-    private CompletableFuture<MetadataResponseData> byId(MetadataRequest request, List<Uuid> ids) {
+    /** Adds the topic to {@code denied} if there is an error, and returns whether there is one. */
+    private static boolean deny(String name, Errors error, List<MetadataResponseTopic> denied) {
+        return error != Errors.NONE
+                && denied.add(new MetadataResponseTopic().setName(name).setErrorCode(error.code()));
+    }
+
+    private CompletableFuture<MetadataResponseData> byId(
+            RequestAccess access, MetadataRequest request, List<Uuid> ids) {
         return backend.metadata()
                 .imageWithIds(ids.stream().map(KafkaBackend::uuid).toList())
                 .thenCompose(done -> withLeaders(image -> ids.stream().map(id -> image.topic(KafkaBackend.uuid(id)))))
-                .thenApply(image -> response(
-                        request,
-                        ids.stream()
-                                .map(id -> image.topic(KafkaBackend.uuid(id))
-                                        .map(this::topic)
-                                        .orElseGet(() -> unknown(id)))));
+                .thenApply(image -> response(access, request, ids.stream().map(id -> {
+                    Optional<RegisteredTopic> topic = image.topic(KafkaBackend.uuid(id));
+                    Errors error = access.check(DESCRIBE, topic.map(RegisteredTopic::name));
+                    return error == Errors.NONE
+                            ? topic(topic.orElseThrow())
+                            : new MetadataResponseTopic()
+                                    .setErrorCode(error.code())
+                                    .setName(null)
+                                    .setTopicId(id);
+                })));
     }
 
     /**
@@ -129,13 +156,14 @@ final class MetadataRequests {
                 .thenApply(led -> backend.metadata().image());
     }
 
-    private MetadataResponseData response(MetadataRequest request, Stream<MetadataResponseTopic> topics) {
+    private MetadataResponseData response(
+            RequestAccess access, MetadataRequest request, Stream<MetadataResponseTopic> topics) {
         List<Broker> brokers = backend.brokers();
         var response = new MetadataResponseData()
                 .setClusterId(backend.config().clusterId())
                 .setControllerId(controller(brokers))
                 .setClusterAuthorizedOperations(
-                        AuthorizedOperations.CLUSTER.field(request.data().includeClusterAuthorizedOperations()));
+                        access.clusterOperations(request.data().includeClusterAuthorizedOperations()));
         for (Broker broker : brokers) {
             response.brokers()
                     .add(new MetadataResponseBroker()
@@ -143,10 +171,15 @@ final class MetadataRequests {
                             .setHost(broker.address().host())
                             .setPort(broker.address().port()));
         }
-        boolean withOperations = request.data().includeTopicAuthorizedOperations();
-        topics.forEach(topic -> response.topics()
-                .add(topic.setTopicAuthorizedOperations(
-                        AuthorizedOperations.TOPIC.field(withOperations && topic.name() != null))));
+        topics.forEach(topic -> {
+            if (request.data().includeTopicAuthorizedOperations()
+                    && topic.name() != null
+                    && topic.errorCode() != Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
+                topic.setTopicAuthorizedOperations(
+                        access.operations(true, new Permission.Resource.Topic(topic.name())));
+            }
+            response.topics().add(topic);
+        });
         return response;
     }
 
@@ -167,13 +200,6 @@ final class MetadataRequests {
                 .setErrorCode(KafkaErrors.ofMissingTopic(name).code())
                 .setName(name)
                 .setIsInternal(Topic.isInternal(name));
-    }
-
-    private static MetadataResponseTopic unknown(Uuid id) {
-        return new MetadataResponseTopic()
-                .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())
-                .setName(null)
-                .setTopicId(id);
     }
 
     private MetadataResponseTopic topic(RegisteredTopic topic) {
@@ -199,7 +225,7 @@ final class MetadataRequests {
                 .setOfflineReplicas(layout.offline());
     }
 
-    private DescribeClusterResponseData cluster(DescribeClusterRequestData request) {
+    private DescribeClusterResponseData cluster(DescribeClusterRequestData request, RequestAccess access) {
         EndpointType type = EndpointType.fromId(request.endpointType());
         if (type != EndpointType.BROKER) {
             Errors error = type == EndpointType.CONTROLLER
@@ -213,8 +239,7 @@ final class MetadataRequests {
         var response = new DescribeClusterResponseData()
                 .setClusterId(backend.config().clusterId())
                 .setControllerId(controller(brokers))
-                .setClusterAuthorizedOperations(
-                        AuthorizedOperations.CLUSTER.field(request.includeClusterAuthorizedOperations()))
+                .setClusterAuthorizedOperations(access.clusterOperations(request.includeClusterAuthorizedOperations()))
                 .setEndpointType(type.id());
         for (Broker broker : brokers) {
             response.brokers()

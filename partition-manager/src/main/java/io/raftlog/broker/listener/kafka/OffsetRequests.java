@@ -1,5 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
@@ -56,12 +58,13 @@ final class OffsetRequests {
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<ListOffsetsRequest>serve(ApiKeys.LIST_OFFSETS, (context, request) -> list(request));
+        apis.<ListOffsetsRequest>serve(
+                ApiKeys.LIST_OFFSETS, (context, request) -> list(request, backend.access(context)));
         apis.<OffsetsForLeaderEpochRequest>serve(
-                ApiKeys.OFFSET_FOR_LEADER_EPOCH, (context, request) -> epochs(request.data()));
+                ApiKeys.OFFSET_FOR_LEADER_EPOCH, (context, request) -> epochs(request.data(), backend.access(context)));
     }
 
-    private CompletableFuture<ListOffsetsResponseData> list(ListOffsetsRequest request) {
+    private CompletableFuture<ListOffsetsResponseData> list(ListOffsetsRequest request, RequestAccess access) {
         var response = new ListOffsetsResponseData();
         List<CompletableFuture<?>> found = new ArrayList<>();
         RequestedPartitions.byTopic(
@@ -72,10 +75,15 @@ final class OffsetRequests {
                 .forEach((topic, partitions) -> {
                     var results = new ListOffsetsTopicResponse().setName(topic);
                     response.topics().add(results);
+                    Errors denied = access.check(DESCRIBE.topic(topic));
                     for (ListOffsetsPartition partition : partitions.values()) {
                         var result = new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
                         results.partitions().add(result);
-                        found.add(find(topic, partition, request, result));
+                        if (denied == Errors.NONE) {
+                            found.add(find(topic, partition, request, result));
+                        } else {
+                            result.setErrorCode(denied.code());
+                        }
                     }
                 });
         return Futures.all(found).thenApply(done -> response);
@@ -156,17 +164,23 @@ final class OffsetRequests {
         return response.setOffset(found.offset()).setTimestamp(found.timestamp());
     }
 
-    private CompletableFuture<OffsetForLeaderEpochResponseData> epochs(OffsetForLeaderEpochRequestData request) {
+    private CompletableFuture<OffsetForLeaderEpochResponseData> epochs(
+            OffsetForLeaderEpochRequestData request, RequestAccess access) {
         var response = new OffsetForLeaderEpochResponseData();
         List<CompletableFuture<?>> found = new ArrayList<>();
         Predicate<PartitionId> isKept = Duplicates.limiter(Duplicates.MAX_REPEATED_PARTITIONS);
         request.topics().forEach(topic -> {
             var results = new OffsetForLeaderTopicResult().setTopic(topic.topic());
             response.topics().add(results);
+            Errors denied = access.check(DESCRIBE.topic(topic.topic()));
             for (OffsetForLeaderPartition requested : topic.partitions()) {
                 var result = new EpochEndOffset().setPartition(requested.partition());
                 results.partitions().add(result);
-                found.add(epoch(topic.topic(), requested, isKept, result));
+                if (denied == Errors.NONE) {
+                    found.add(epoch(topic.topic(), requested, isKept, result));
+                } else {
+                    result.setErrorCode(denied.code());
+                }
             }
         });
         return Futures.all(found).thenApply(done -> response);

@@ -1,5 +1,7 @@
 package io.raftlog.broker.listener.kafka;
 
+import static io.raftlog.broker.access.Permission.Operation.WRITE;
+
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.api.ProduceRound;
@@ -88,7 +90,7 @@ final class ProduceRequests {
         @Override
         public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
             round = round == null ? start(request) : round;
-            return produce((ProduceRequest) request.body(), round, request.order());
+            return produce(request, round);
         }
 
         /**
@@ -98,7 +100,7 @@ final class ProduceRequests {
         @Override
         CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
             ProduceRound refused = start(request);
-            CompletableFuture<Reply> reply = produce((ProduceRequest) request.body(), refused, request.order());
+            CompletableFuture<Reply> reply = produce(request, refused);
             refused.refuse(refusal);
             return reply;
         }
@@ -129,7 +131,9 @@ final class ProduceRequests {
                 : ByteBuffer.allocate(0);
     }
 
-    private CompletableFuture<Reply> produce(ProduceRequest request, ProduceRound round, AppendOrder order) {
+    private CompletableFuture<Reply> produce(KafkaRequest received, ProduceRound round) {
+        var request = (ProduceRequest) received.body();
+        RequestAccess access = backend.access(received.context());
         ProduceRound.Request appends = round.request(request.version() >= LEADER_ENLISTS);
         Map<Comparable<?>, TopicProduceResponse> byTopic = new LinkedHashMap<>();
         Predicate<PartitionId> isKept = Duplicates.limiter(Duplicates.MAX_REPEATED_PARTITIONS);
@@ -141,6 +145,10 @@ final class ProduceRequests {
                         .flatMap(topic -> topic.partitionData().stream())
                         .anyMatch(partition -> isTransactional(batch(partition)));
         for (TopicProduceData topic : request.data().topicData()) {
+            Errors ofTopic = lacksTransactionalId
+                    ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+                    : access.check(
+                            WRITE, backend.topicName(topic.name(), topic.topicId(), request.version() >= HAS_TOPIC_ID));
             for (PartitionProduceData partition : topic.partitionData()) {
                 var response = new PartitionProduceResponse()
                         .setIndex(partition.index())
@@ -152,8 +160,9 @@ final class ProduceRequests {
                                         .setTopicId(topic.topicId()))
                         .partitionResponses()
                         .add(response);
-                if (lacksTransactionalId) {
-                    response.setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
+                Errors denied = ofTopic == Errors.NONE ? checkOwner(batch(partition), access) : ofTopic;
+                if (denied != Errors.NONE) {
+                    response.setErrorCode(denied.code());
                 } else {
                     results.add(collect(topic, partition, request, response, isKept, appends));
                 }
@@ -163,7 +172,25 @@ final class ProduceRequests {
         return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
                 .thenApply(done -> request.acks() == 0
                         ? withoutResponse(topics)
-                        : new Reply(response(topics), false, () -> refusalsSent(topics, order)));
+                        : new Reply(response(topics), false, () -> refusalsSent(topics, received.order())));
+    }
+
+    /**
+     * Anybody can guess a producer id. A batch outside a transaction therefore needs the permission on the transactional
+     * id that owns its producer id, or it could fence that producer. For a transactional batch, the transaction gate
+     * requires that the owner is the request's own id.
+     */
+    private Errors checkOwner(ByteBuffer bytes, RequestAccess access) {
+        RecordBatch batch = ProduceRound.headerOrNull(bytes);
+        if (batch == null || batch.isTransactional() || batch.producerId() < 0) {
+            return Errors.NONE;
+        }
+        boolean allowed = backend.metadata()
+                .transactionalIdOf(batch.producerId())
+                .map(owner ->
+                        KafkaPermissions.writes(owner).stream().allMatch(needed -> access.check(needed) == Errors.NONE))
+                .orElse(true);
+        return allowed ? Errors.NONE : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     }
 
     private void refusalsSent(List<TopicProduceResponse> topics, AppendOrder order) {
@@ -214,9 +241,7 @@ final class ProduceRequests {
         short version = request.version();
         Optional<PartitionId> id = backend.partition(topic.name(), topic.topicId(), partition.index());
         if (id.isEmpty() || !VALID_ACKS.contains(request.acks())) {
-            Errors error = id.isEmpty()
-                    ? backend.unknown(topic.topicId(), version >= HAS_TOPIC_ID)
-                    : Errors.INVALID_REQUIRED_ACKS;
+            Errors error = id.isEmpty() ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_REQUIRED_ACKS;
             response.setErrorCode(error.code());
             return CompletableFuture.completedFuture(null);
         }

@@ -50,7 +50,7 @@ final class ReassignmentRequests {
         apis.<ListPartitionReassignmentsRequest>serve(
                 ApiKeys.LIST_PARTITION_REASSIGNMENTS,
                 (context, request) -> CompletableFuture.completedFuture(
-                        list(request.data(), backend.metadata().image())));
+                        list(request.data(), backend.metadata().image(), backend.access(context))));
         apis.<AlterPartitionReassignmentsRequest>serve(
                 ApiKeys.ALTER_PARTITION_REASSIGNMENTS, (context, request) -> move(request.data()));
         apis.<UnregisterBrokerRequest>serve(
@@ -80,7 +80,7 @@ final class ReassignmentRequests {
     }
 
     private static ListPartitionReassignmentsResponseData list(
-            ListPartitionReassignmentsRequestData request, MetadataImage image) {
+            ListPartitionReassignmentsRequestData request, MetadataImage image, RequestAccess access) {
         var response = new ListPartitionReassignmentsResponseData();
         for (RegisteredTopic topic : image.topics().values()) {
             List<OngoingPartitionReassignment> ongoing = new ArrayList<>();
@@ -89,7 +89,7 @@ final class ReassignmentRequests {
                         .filter(move -> isRequested(request.topics(), topic.name(), move.partitionIndex()))
                         .ifPresent(ongoing::add);
             }
-            if (!ongoing.isEmpty()) {
+            if (!ongoing.isEmpty() && access.sees(topic.name())) {
                 response.topics()
                         .add(new OngoingTopicReassignment()
                                 .setName(topic.name())

@@ -1,9 +1,12 @@
 package io.raftlog.broker.listener.kafka;
 
+import static io.raftlog.broker.access.Permission.Operation.DELETE;
+
 import io.raftlog.broker.api.RequestMetadata;
 import io.raftlog.broker.api.TopicHandler;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -62,10 +65,11 @@ final class TopicDeletionRequests {
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<DeleteTopicsRequest>serve(ApiKeys.DELETE_TOPICS, (context, request) -> delete(request));
+        apis.<DeleteTopicsRequest>serve(
+                ApiKeys.DELETE_TOPICS, (context, request) -> delete(request, backend.access(context)));
     }
 
-    private CompletableFuture<DeleteTopicsResponseData> delete(DeleteTopicsRequest request) {
+    private CompletableFuture<DeleteTopicsResponseData> delete(DeleteTopicsRequest request, RequestAccess access) {
         List<Target> targets = request.topics().stream()
                 .map(topic -> new Target(topic.name(), topic.topicId()))
                 .toList();
@@ -76,6 +80,7 @@ final class TopicDeletionRequests {
                 targets.stream().filter(target -> !target.isWellFormed()).toList());
         for (Target byName : wellFormed) {
             Optional<Target> byId = backend.topic(byName.name(), Uuid.ZERO_UUID)
+                    .filter(topic -> access.allows(DELETE.topic(topic.name())))
                     .map(topic -> new Target(null, KafkaBackend.uuid(topic.id())))
                     .filter(distinct::contains);
             if (byId.isPresent() && !duplicates.contains(byName)) {
@@ -92,13 +97,14 @@ final class TopicDeletionRequests {
         return ApiResults.forEach(
                         entries,
                         target -> ApiResults.attempt(
-                                () -> delete(target, duplicates, metadata), error -> refused(target, error)))
+                                () -> delete(target, duplicates, metadata, access),
+                                error -> refused(target, error, access)))
                 .thenApply(results -> new DeleteTopicsResponseData()
                         .setResponses(new DeletableTopicResultCollection(results.iterator())));
     }
 
     private CompletableFuture<DeletableTopicResult> delete(
-            Target target, Set<Target> duplicates, RequestMetadata metadata) {
+            Target target, Set<Target> duplicates, RequestMetadata metadata, RequestAccess access) {
         if (!target.isWellFormed()) {
             throw new InvalidRequestException("a topic is deleted either by its name or by its id");
         } else if (duplicates.contains(target)) {
@@ -106,25 +112,36 @@ final class TopicDeletionRequests {
         }
         TopicHandler handler = backend.handlers().topics();
         String name = target.name();
+        if (name != null && !access.sees(name)) {
+            // As in Kafka, Describe is enough to learn that a topic does not exist.
+            access.require(DELETE.topic(name));
+        }
         return metadata.image(target::isIn)
                 .thenCompose(current -> {
                     if (name != null) {
-                        return handler.delete(
-                                backend.metadata().requireTopic(name, current).name(), false);
+                        String existing =
+                                backend.metadata().requireTopic(name, current).name();
+                        access.require(DELETE.topic(existing));
+                        return handler.delete(existing, false);
                     }
                     UUID id = KafkaBackend.uuid(target.id());
-                    return target.isIn(current)
-                            ? handler.delete(id)
-                            : new RequestException(TopicRules.unknownTopicId(id)).toFuture();
+                    RegisteredTopic topic =
+                            current.topic(id).orElseThrow(() -> new RequestException(TopicRules.unknownTopicId(id)));
+                    // Leave out the explanation, which would reveal the topic's name.
+                    access.check(DELETE.topic(topic.name())).maybeThrow();
+                    return handler.delete(id);
                 })
                 .thenApply(topic ->
                         new DeletableTopicResult().setName(topic.name()).setTopicId(KafkaBackend.uuid(topic.id())));
     }
 
-    private static DeletableTopicResult refused(Target target, ApiError error) {
+    private DeletableTopicResult refused(Target target, ApiError error, RequestAccess access) {
+        Optional<String> deniedById = error.is(Errors.TOPIC_AUTHORIZATION_FAILED)
+                ? backend.topic(null, target.id()).map(RegisteredTopic::name).filter(access::sees)
+                : Optional.empty();
         boolean unknownId = target.hasId() && error.is(Errors.UNKNOWN_TOPIC_OR_PARTITION);
         return new DeletableTopicResult()
-                .setName(target.name())
+                .setName(deniedById.orElse(target.name()))
                 .setTopicId(target.id())
                 .setErrorCode((unknownId ? Errors.UNKNOWN_TOPIC_ID : error.error()).code())
                 .setErrorMessage(error.message());

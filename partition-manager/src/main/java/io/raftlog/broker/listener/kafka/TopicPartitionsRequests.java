@@ -1,8 +1,12 @@
 package io.raftlog.broker.listener.kafka;
 
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Layout;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -33,10 +37,11 @@ final class TopicPartitionsRequests {
 
     void serveIn(KafkaApis apis) {
         apis.<DescribeTopicPartitionsRequest>serve(
-                ApiKeys.DESCRIBE_TOPIC_PARTITIONS, (context, request) -> describe(request));
+                ApiKeys.DESCRIBE_TOPIC_PARTITIONS, (context, request) -> describe(request, backend.access(context)));
     }
 
-    private CompletableFuture<DescribeTopicPartitionsResponseData> describe(DescribeTopicPartitionsRequest request) {
+    private CompletableFuture<DescribeTopicPartitionsResponseData> describe(
+            DescribeTopicPartitionsRequest request, RequestAccess access) {
         List<String> requested =
                 request.data().topics().stream().map(TopicRequest::name).toList();
         var cursor = request.data().cursor();
@@ -46,13 +51,25 @@ final class TopicPartitionsRequests {
             return CompletableFuture.completedFuture((DescribeTopicPartitionsResponseData)
                     request.getErrorResponse(Errors.INVALID_REQUEST.exception()).data());
         }
-        return backend.metadata().imageWith(requested).thenApply(image -> {
-            var topics = new TreeSet<>(requested.isEmpty() ? image.topics().keySet() : requested);
-            if (cursor == null) {
-                return page(image, topics, 0, limit);
+        String first = cursor == null ? "" : cursor.topicName();
+        List<String> allowed = new ArrayList<>();
+        List<DescribeTopicPartitionsResponseTopic> denied = new ArrayList<>();
+        for (String name : new TreeSet<>(requested).tailSet(first)) {
+            Errors error = access.check(DESCRIBE.topic(name));
+            if (error == Errors.NONE) {
+                allowed.add(name);
+            } else {
+                denied.add(
+                        new DescribeTopicPartitionsResponseTopic().setName(name).setErrorCode(error.code()));
             }
-            int firstPartition = topics.contains(cursor.topicName()) ? cursor.partitionIndex() : 0;
-            return page(image, topics.tailSet(cursor.topicName()), firstPartition, limit);
+        }
+        return backend.metadata().imageWith(allowed).thenApply(image -> {
+            var topics = new TreeSet<>(requested.isEmpty() ? image.topics().keySet() : allowed).tailSet(first);
+            topics.removeIf(name -> !access.sees(name));
+            int firstPartition = cursor != null && topics.contains(first) ? cursor.partitionIndex() : 0;
+            DescribeTopicPartitionsResponseData page = page(image, topics, firstPartition, limit, access);
+            page.topics().addAll(denied);
+            return page;
         });
     }
 
@@ -61,7 +78,7 @@ final class TopicPartitionsRequests {
      *     partition 0
      */
     private DescribeTopicPartitionsResponseData page(
-            MetadataImage image, SortedSet<String> topics, int firstPartition, int limit) {
+            MetadataImage image, SortedSet<String> topics, int firstPartition, int limit, RequestAccess access) {
         var response = new DescribeTopicPartitionsResponseData();
         int remaining = Math.max(1, Math.min(limit, MAX_PARTITIONS));
         int from = firstPartition;
@@ -72,7 +89,7 @@ final class TopicPartitionsRequests {
             var described = new DescribeTopicPartitionsResponseTopic()
                     .setName(name)
                     .setIsInternal(Topic.isInternal(name))
-                    .setTopicAuthorizedOperations(AuthorizedOperations.TOPIC.field(true));
+                    .setTopicAuthorizedOperations(access.operations(true, new Permission.Resource.Topic(name)));
             response.topics().add(described);
             RegisteredTopic topic = image.topic(name).orElse(null);
             if (topic == null) {

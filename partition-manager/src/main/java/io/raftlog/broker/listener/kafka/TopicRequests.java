@@ -1,8 +1,10 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.broker.access.Caller;
+import static io.raftlog.broker.access.Permission.Operation.ALTER;
+import static io.raftlog.broker.access.Permission.Operation.CREATE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE_CONFIGS;
+
 import io.raftlog.broker.api.TopicCreation;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
@@ -44,6 +46,7 @@ import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicCo
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResultCollection;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.CreatePartitionsRequest;
 import org.apache.kafka.common.requests.CreateTopicsRequest;
@@ -70,9 +73,10 @@ final class TopicRequests {
 
     void serveIn(KafkaApis apis) {
         apis.<CreateTopicsRequest>serve(
-                ApiKeys.CREATE_TOPICS, (context, request) -> create(CallerPrincipal.callerOf(context), request.data()));
+                ApiKeys.CREATE_TOPICS, (context, request) -> create(backend.access(context), request.data()));
         apis.<CreatePartitionsRequest>serve(
-                ApiKeys.CREATE_PARTITIONS, (context, request) -> addPartitions(request.data()));
+                ApiKeys.CREATE_PARTITIONS,
+                (context, request) -> addPartitions(backend.access(context), request.data()));
     }
 
     /**
@@ -122,7 +126,7 @@ final class TopicRequests {
                         .toList());
     }
 
-    CompletableFuture<CreateTopicsResponseData> create(Caller caller, CreateTopicsRequestData request) {
+    CompletableFuture<CreateTopicsResponseData> create(RequestAccess access, CreateTopicsRequestData request) {
         Supplier<Optional<Duration>> leaderWait = leaderWait(request.timeoutMs());
         long partitions = namedOnce(request.topics(), CreatableTopic::name)
                 .filter(topic -> !topic.name().equals(Topic.CLUSTER_METADATA_TOPIC_NAME))
@@ -132,9 +136,15 @@ final class TopicRequests {
                         request.topics(),
                         CreatableTopic::name,
                         CompletableFuture.completedFuture(partitions),
-                        topic -> creation.create(
-                                        caller, topic.name(), () -> newTopic(topic, request.validateOnly()), leaderWait)
-                                .thenApply(this::result),
+                        topic -> {
+                            access.require(CREATE.topic(topic.name()));
+                            return creation.create(
+                                            access.caller(),
+                                            topic.name(),
+                                            () -> newTopic(topic, request.validateOnly()),
+                                            leaderWait)
+                                    .thenApply(created -> result(created, access));
+                        },
                         (name, error) -> new CreatableTopicResult()
                                 .setName(name)
                                 .setErrorCode(error.error().code())
@@ -202,12 +212,15 @@ final class TopicRequests {
                 .toList();
     }
 
-    private CreatableTopicResult result(TopicInfo topic) {
-        return new CreatableTopicResult()
+    private CreatableTopicResult result(TopicInfo topic, RequestAccess access) {
+        var result = new CreatableTopicResult()
                 .setName(topic.getName())
                 .setErrorMessage(null)
-                .setTopicId(KafkaBackend.uuid(ByteStrings.uuid(topic.getTopicId())))
-                .setNumPartitions(topic.getPartitionsCount())
+                .setTopicId(KafkaBackend.uuid(ByteStrings.uuid(topic.getTopicId())));
+        if (!access.allows(DESCRIBE_CONFIGS.topic(topic.getName()))) {
+            return result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+        }
+        return result.setNumPartitions(topic.getPartitionsCount())
                 .setReplicationFactor((short) topic.getReplicationFactor())
                 .setConfigs(settings.of(topic.getConfigsMap(), topic.getReplicationFactor()).stream()
                         .map(setting -> new CreatableTopicConfigs()
@@ -218,26 +231,33 @@ final class TopicRequests {
                         .toList());
     }
 
-    private CompletableFuture<CreatePartitionsResponseData> addPartitions(CreatePartitionsRequestData request) {
+    private CompletableFuture<CreatePartitionsResponseData> addPartitions(
+            RequestAccess access, CreatePartitionsRequestData request) {
         Supplier<Optional<Duration>> leaderWait = leaderWait(request.timeoutMs());
         // Use a fresh image, because the number of new partitions depends on the current count.
         CompletableFuture<MetadataImage> current = backend.metadata().freshImage();
         CompletableFuture<Long> newPartitions =
                 current.thenApply(image -> namedOnce(request.topics(), CreatePartitionsTopic::name)
+
+                        // The error for too many partitions would reveal the size of a denied topic.
+                        .filter(topic -> access.allows(ALTER.topic(topic.name())))
                         .mapToLong(topic -> TopicCreation.newPartitions(image, topic.name(), topic.count()))
                         .sum());
         return forEachTopic(
                         request.topics(),
                         CreatePartitionsTopic::name,
                         newPartitions,
-                        topic -> current.thenCompose(image -> creation.addPartitions(
-                                        image,
-                                        topic.name(),
-                                        topic.count(),
-                                        assignments(topic),
-                                        request.validateOnly(),
-                                        leaderWait))
-                                .thenApply(led -> new CreatePartitionsTopicResult().setName(topic.name())),
+                        topic -> {
+                            access.require(ALTER.topic(topic.name()));
+                            return current.thenCompose(image -> creation.addPartitions(
+                                            image,
+                                            topic.name(),
+                                            topic.count(),
+                                            assignments(topic),
+                                            request.validateOnly(),
+                                            leaderWait))
+                                    .thenApply(led -> new CreatePartitionsTopicResult().setName(topic.name()));
+                        },
                         (name, error) -> new CreatePartitionsTopicResult()
                                 .setName(name)
                                 .setErrorCode(error.error().code())

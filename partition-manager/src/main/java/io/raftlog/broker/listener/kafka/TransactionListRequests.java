@@ -1,7 +1,11 @@
 package io.raftlog.broker.listener.kafka;
 
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.raftlog.broker.access.Permission;
+import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.runtime.Patterns;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.transaction.Transaction;
@@ -56,17 +60,38 @@ final class TransactionListRequests {
     void serveIn(KafkaApis apis) {
         apis.<DescribeTransactionsRequest>serve(
                 ApiKeys.DESCRIBE_TRANSACTIONS,
-                (context, request) -> CompletableFuture.completedFuture(new DescribeTransactionsResponseData()
-                        .setTransactionStates(Duplicates.limit(request.data().transactionalIds()).stream()
-                                .map(this::describe)
-                                .toList())));
+                (context, request) -> CompletableFuture.completedFuture(
+                        describe(request.data().transactionalIds(), backend.access(context))));
         apis.<ListTransactionsRequest>serve(
                 ApiKeys.LIST_TRANSACTIONS,
-                (context, request) -> CompletableFuture.completedFuture(list(request.data())));
+                (context, request) -> CompletableFuture.completedFuture(list(request.data(), backend.access(context))));
     }
 
-    private TransactionState describe(String id) {
+    private DescribeTransactionsResponseData describe(List<String> ids, RequestAccess access) {
+        return new DescribeTransactionsResponseData()
+                .setTransactionStates(Duplicates.limit(ids).stream()
+                        .map(id -> describe(id, access))
+                        .toList());
+    }
+
+    /** The id of an SDK member's transaction contains its group's name, so it also needs Describe on that group. */
+    private static Stream<Permission> describes(String id) {
+        return Stream.of(
+                        DESCRIBE.transactionalId(id),
+                        new Permission(
+                                DESCRIBE, TransactionHandler.permission(id).resource()))
+                .distinct();
+    }
+
+    private TransactionState describe(String id, RequestAccess access) {
         TransactionState state = new TransactionState().setTransactionalId(id);
+        Optional<Errors> denied = describes(id)
+                .map(access::check)
+                .filter(error -> error != Errors.NONE)
+                .findFirst();
+        if (denied.isPresent()) {
+            return state.setErrorCode(denied.get().code());
+        }
         Optional<Transaction> found = backend.handlers().transactions().find(id);
         if (id.isEmpty()) {
             return state.setErrorCode(Errors.INVALID_REQUEST.code());
@@ -80,6 +105,7 @@ final class TransactionListRequests {
                     .image()
                     .topic(partition.topicId())
                     .map(RegisteredTopic::name)
+                    .filter(access::sees)
                     .ifPresent(topic -> {
                         TopicData data = state.topics().find(topic);
                         if (data == null) {
@@ -97,7 +123,7 @@ final class TransactionListRequests {
     }
 
     /** Clients query all nodes and merge the responses, so only the coordinator lists transactions. */
-    private ListTransactionsResponseData list(ListTransactionsRequestData request) {
+    private ListTransactionsResponseData list(ListTransactionsRequestData request, RequestAccess access) {
         var response = new ListTransactionsResponseData();
         if (backend.metadata().coordinatorId() != backend.nodeId()) {
             return response;
@@ -115,7 +141,9 @@ final class TransactionListRequests {
             return new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
         }
         long nowMs = clock.millis();
-        List<Transaction> all = backend.handlers().transactions().all();
+        List<Transaction> all = backend.handlers().transactions().all().stream()
+                .filter(one -> describes(one.id()).allMatch(access::allows))
+                .toList();
         long characters = all.stream().mapToLong(one -> one.id().length()).sum();
         if (ids.isPresent() && characters * ids.get().programSize() > MAX_MATCH_STEPS) {
             return new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());

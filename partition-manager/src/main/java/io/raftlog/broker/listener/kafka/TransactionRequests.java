@@ -1,5 +1,8 @@
 package io.raftlog.broker.listener.kafka;
 
+import static io.raftlog.broker.access.Permission.Operation.READ;
+import static io.raftlog.broker.access.Permission.Operation.WRITE;
+
 import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.transaction.TransactionalProducer;
@@ -7,7 +10,9 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -84,7 +89,8 @@ final class TransactionRequests {
         apis.<InitProducerIdRequest>serve(
                 ApiKeys.INIT_PRODUCER_ID, (context, request) -> initProducer(request.data(), request.version()));
         apis.<AddPartitionsToTxnRequest>serve(
-                ApiKeys.ADD_PARTITIONS_TO_TXN, (context, request) -> addPartitions(request.data(), request.version()));
+                ApiKeys.ADD_PARTITIONS_TO_TXN,
+                (context, request) -> addPartitions(request.data(), request.version(), backend.access(context)));
         apis.<AddOffsetsToTxnRequest>serve(
                 ApiKeys.ADD_OFFSETS_TO_TXN, (context, request) -> addOffsets(request.data(), request.version()));
         apis.<TxnOffsetCommitRequest>serve(
@@ -134,7 +140,7 @@ final class TransactionRequests {
     }
 
     private CompletableFuture<AddPartitionsToTxnResponseData> addPartitions(
-            AddPartitionsToTxnRequestData request, short version) {
+            AddPartitionsToTxnRequestData request, short version, RequestAccess access) {
         if (version > LAST_CLIENT_VERSION) {
             return CompletableFuture.completedFuture(
                     new AddPartitionsToTxnResponseData().setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code()));
@@ -142,17 +148,23 @@ final class TransactionRequests {
         List<Optional<PartitionId>> partitions = request.v3AndBelowTopics().stream()
                 .flatMap(topic -> topic.partitions().stream().map(index -> partition(topic.name(), index)))
                 .toList();
-        if (partitions.contains(Optional.<PartitionId>empty())) {
-            // A partition is unknown. As in Kafka, none of the partitions is added to the transaction, and the response
-            // lists each partition once, even if the request repeats it.
+        Map<String, Errors> denied = new HashMap<>();
+        request.v3AndBelowTopics().forEach(topic -> denied.put(topic.name(), access.check(WRITE.topic(topic.name()))));
+        denied.values().removeIf(error -> error == Errors.NONE);
+        if (!denied.isEmpty() || partitions.contains(Optional.<PartitionId>empty())) {
+            // A partition is denied or unknown. As in Kafka, none of the partitions is added to the transaction, and
+            // the
+            // response lists each partition once, even if the request repeats it.
             request.v3AndBelowTopics()
                     .forEach(topic -> topic.setPartitions(
                             topic.partitions().stream().distinct().toList()));
             return CompletableFuture.completedFuture(addPartitionsResponse(
                     request,
-                    (topic, index) -> partition(topic, index).isPresent()
-                            ? Errors.OPERATION_NOT_ATTEMPTED
-                            : Errors.UNKNOWN_TOPIC_OR_PARTITION));
+                    (topic, index) -> denied.getOrDefault(
+                            topic,
+                            partition(topic, index).isPresent()
+                                    ? Errors.OPERATION_NOT_ATTEMPTED
+                                    : Errors.UNKNOWN_TOPIC_OR_PARTITION)));
         }
         var producer = new TransactionalProducer(
                 request.v3AndBelowTransactionalId(), request.v3AndBelowProducerId(), request.v3AndBelowProducerEpoch());
@@ -190,10 +202,12 @@ final class TransactionRequests {
             RequestContext context, TxnOffsetCommitRequestData request, short version) {
         var producer =
                 new TransactionalProducer(request.transactionalId(), request.producerId(), request.producerEpoch());
+        RequestAccess access = backend.access(context);
         return backend.groups()
                 .commitInTransaction(
                         context,
                         request,
+                        topic -> access.check(READ.topic(topic)),
                         () -> errorOf(
                                 () -> transactions.includeOffsets(producer, version >= FIRST_VERSION_OF_KIP_890),
                                 false));

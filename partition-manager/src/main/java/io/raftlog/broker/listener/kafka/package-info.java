@@ -7,7 +7,9 @@
  *  socket ◄── ResponseWriter ◄──────┘ in request order
  * </pre>
  *
- * The messages are Kafka's own generated classes, so every version of each request is supported.
+ * {@code KafkaPermissions} lists what a whole request needs. Handlers authorize its entries with {@code RequestAccess}.
+ *
+ * <p>The messages are Kafka's own generated classes, so every version of each request is supported.
  */
 @NullMarked
 package io.raftlog.broker.listener.kafka;

@@ -178,7 +178,8 @@ class GroupMemoryTest extends KafkaGroupRequests {
                                         .setRepartitionSinkTopics(Collections.nCopies(sinks, "sink")))
                                 .toList()));
 
-        var result = groups.await(kafka.streamsHeartbeat(context(ApiKeys.STREAMS_GROUP_HEARTBEAT, (short) 0), request));
+        var result = groups.await(
+                kafka.streamsHeartbeat(context(ApiKeys.STREAMS_GROUP_HEARTBEAT, (short) 0), request, topic -> true));
 
         return result.data().errorMessage();
     }

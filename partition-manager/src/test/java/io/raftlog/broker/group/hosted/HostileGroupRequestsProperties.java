@@ -51,6 +51,7 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Topology
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssignment;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
@@ -240,7 +241,7 @@ class HostileGroupRequestsProperties {
                         .setStandbyTasks(epoch == 0 ? List.of() : list(0, this::tasks))
                         .setWarmupTasks(List.of());
             }
-            send(kafka.streamsHeartbeat(latest(ApiKeys.STREAMS_GROUP_HEARTBEAT), request)
+            send(kafka.streamsHeartbeat(latest(ApiKeys.STREAMS_GROUP_HEARTBEAT), request, topic -> true)
                     .thenAccept(result -> learn(member, result.data().memberEpoch())));
         }
 
@@ -290,7 +291,7 @@ class HostileGroupRequestsProperties {
                     .setGroupInstanceId(instance())
                     .setGenerationIdOrMemberEpoch(mostly(epoch(member), -1))
                     .setTopics(List.of(topic));
-            send(kafka.commit(context(ApiKeys.OFFSET_COMMIT, BY_NAME), request));
+            send(kafka.commit(context(ApiKeys.OFFSET_COMMIT, BY_NAME), request, name -> Errors.NONE));
         }
 
         private void fetchOffsets() {
@@ -300,7 +301,7 @@ class HostileGroupRequestsProperties {
                     .setMemberId(oneIn(3) ? null : member)
                     .setMemberEpoch(epoch(member))
                     .setTopics(null);
-            send(kafka.offsets(latest(ApiKeys.OFFSET_FETCH), request, oneIn(2)));
+            send(kafka.offsets(latest(ApiKeys.OFFSET_FETCH), request, oneIn(2), topic -> Errors.NONE));
         }
 
         private void describe() {

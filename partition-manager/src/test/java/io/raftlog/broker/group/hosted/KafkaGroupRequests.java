@@ -99,6 +99,7 @@ abstract class KafkaGroupRequests {
                                 .setPartitions(List.of(new TxnOffsetCommitRequestPartition()
                                         .setPartitionIndex(partition)
                                         .setCommittedOffset(offset))))),
+                topic -> Errors.NONE,
                 () -> CompletableFuture.completedFuture(Errors.NONE)));
         return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
     }
@@ -116,7 +117,8 @@ abstract class KafkaGroupRequests {
         var request = new OffsetFetchRequestGroup()
                 .setGroupId(GROUP)
                 .setTopics(List.of(new OffsetFetchRequestTopics().setName(TOPIC).setPartitionIndexes(List.of(0))));
-        return groups.await(kafka.offsets(context(ApiKeys.OFFSET_FETCH, BY_NAME), request, stable));
+        return groups.await(
+                kafka.offsets(context(ApiKeys.OFFSET_FETCH, BY_NAME), request, stable, topic -> Errors.NONE));
     }
 
     void deleteOffset() {
@@ -125,7 +127,8 @@ abstract class KafkaGroupRequests {
                 .setName(TOPIC)
                 .setPartitions(List.of(new OffsetDeleteRequestPartition().setPartitionIndex(0))));
         var request = new OffsetDeleteRequestData().setGroupId(GROUP).setTopics(topics);
-        var response = groups.await(kafka.deleteOffsets(context(ApiKeys.OFFSET_DELETE, (short) 0), request));
+        var response = groups.await(
+                kafka.deleteOffsets(context(ApiKeys.OFFSET_DELETE, (short) 0), request, topic -> Errors.NONE));
         assertThat(response.errorCode()).isEqualTo(Errors.NONE.code());
     }
 
@@ -165,7 +168,8 @@ abstract class KafkaGroupRequests {
                         .setPartitions(List.of(new OffsetCommitRequestPartition()
                                 .setPartitionIndex(partition)
                                 .setCommittedOffset(500)))));
-        var response = groups.await(kafka.commit(context(ApiKeys.OFFSET_COMMIT, version), request));
+        var response =
+                groups.await(kafka.commit(context(ApiKeys.OFFSET_COMMIT, version), request, topic -> Errors.NONE));
         assertThat(response.topics()).hasSize(1);
         if (version == BY_ID) {
             assertThat(response.topics().get(0).topicId()).isEqualTo(topicId);

@@ -50,12 +50,12 @@ class KafkaGroupsTest extends KafkaGroupRequests {
                 .setGroupId(SimulatedGroups.GROUP)
                 .setRetentionTimeMs(86_400_000)
                 .setTopics(List.of(new OffsetCommitRequestTopic().setName(TOPIC).setPartitions(List.of(offset))));
-        groups.await(kafka.commit(context(ApiKeys.OFFSET_COMMIT, (short) 3), request));
+        groups.await(kafka.commit(context(ApiKeys.OFFSET_COMMIT, (short) 3), request, topic -> Errors.NONE));
         failOver();
         var all =
                 new OffsetFetchRequestGroup().setGroupId(SimulatedGroups.GROUP).setTopics(null);
 
-        assertThat(groups.await(kafka.offsets(context(ApiKeys.OFFSET_FETCH, BY_ID), all, false))
+        assertThat(groups.await(kafka.offsets(context(ApiKeys.OFFSET_FETCH, BY_ID), all, false, topic -> Errors.NONE))
                         .topics())
                 .extracting(OffsetFetchResponseTopics::topicId)
                 .containsExactly(id());

@@ -121,7 +121,8 @@ class StreamsGroupsTest extends KafkaGroupRequests {
     private StreamsGroupHeartbeatResult heartbeat(StreamsGroupHeartbeatRequestData request) {
         var result = groups.await(kafka.streamsHeartbeat(
                 context(ApiKeys.STREAMS_GROUP_HEARTBEAT, (short) 0),
-                request.setGroupId(GROUP).setMemberId("member")));
+                request.setGroupId(GROUP).setMemberId("member"),
+                topic -> true));
         assertThat(Errors.forCode(result.data().errorCode())).isEqualTo(Errors.NONE);
         return result;
     }

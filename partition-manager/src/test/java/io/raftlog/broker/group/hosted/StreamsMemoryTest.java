@@ -141,7 +141,7 @@ class StreamsMemoryTest extends KafkaGroupRequests {
 
     private StreamsGroupHeartbeatResponseData send(StreamsGroupHeartbeatRequestData request) {
         return groups.await(kafka.streamsHeartbeat(
-                        context(ApiKeys.STREAMS_GROUP_HEARTBEAT, (short) 0), request.setGroupId(GROUP)))
+                        context(ApiKeys.STREAMS_GROUP_HEARTBEAT, (short) 0), request.setGroupId(GROUP), topic -> true))
                 .data();
     }
 }

@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.MemoryNode;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -102,7 +103,9 @@ class FetchSessionProperties {
 
             // Serialize and parse the request, so that it loses the fields that this version lacks.
             FetchSessions.Lookup lookup = sessions.begin(
-                    FetchRequest.parse(request.serialize(), version).data(), version > BY_NAME);
+                    Caller.ANONYMOUS,
+                    FetchRequest.parse(request.serialize(), version).data(),
+                    version > BY_NAME);
             if (lookup instanceof FetchSessions.Refused refused) {
                 assertThat(refused.error())
                         .isIn(Errors.FETCH_SESSION_ID_NOT_FOUND, Errors.FETCH_SESSION_TOPIC_ID_ERROR);
@@ -273,17 +276,17 @@ class FetchSessionProperties {
         FetchRequestData first = new FetchRequestData()
                 .setSessionEpoch(0)
                 .setTopics(List.of(new FetchTopic().setTopic("a").setPartitions(List.of(new FetchPartition()))));
-        int id = sessions.idOf((FetchSession) sessions.begin(first, false));
+        int id = sessions.idOf((FetchSession) sessions.begin(Caller.ANONYMOUS, first, false));
 
-        assertThat(sessions.begin(next(id, 2), false))
+        assertThat(sessions.begin(Caller.ANONYMOUS, next(id, 2), false))
                 .isEqualTo(new FetchSessions.Refused(Errors.INVALID_FETCH_SESSION_EPOCH));
-        assertThat(sessions.begin(next(id, 1), true))
+        assertThat(sessions.begin(Caller.ANONYMOUS, next(id, 1), true))
                 .isEqualTo(new FetchSessions.Refused(Errors.FETCH_SESSION_TOPIC_ID_ERROR));
-        assertThat(sessions.begin(next(id, 1), false)).isInstanceOf(FetchSession.class);
-        assertThat(sessions.begin(next(id, 1), false))
+        assertThat(sessions.begin(Caller.ANONYMOUS, next(id, 1), false)).isInstanceOf(FetchSession.class);
+        assertThat(sessions.begin(Caller.ANONYMOUS, next(id, 1), false))
                 .isEqualTo(new FetchSessions.Refused(Errors.INVALID_FETCH_SESSION_EPOCH));
-        assertThat(sessions.begin(next(id, -1), false)).isInstanceOf(FetchSession.class);
-        assertThat(sessions.begin(next(id, 2), false))
+        assertThat(sessions.begin(Caller.ANONYMOUS, next(id, -1), false)).isInstanceOf(FetchSession.class);
+        assertThat(sessions.begin(Caller.ANONYMOUS, next(id, 2), false))
                 .isEqualTo(new FetchSessions.Refused(Errors.FETCH_SESSION_ID_NOT_FOUND));
     }
 
@@ -293,7 +296,8 @@ class FetchSessionProperties {
                 .setTopics(List.of(
                         new FetchTopic().setTopic("x".repeat(30_000)).setPartitions(List.of(new FetchPartition()))));
 
-        assertThat(sessions.idOf((FetchSession) sessions.begin(request, false))).isZero();
+        assertThat(sessions.idOf((FetchSession) sessions.begin(Caller.ANONYMOUS, request, false)))
+                .isZero();
     }
 
     private static FetchRequestData next(int session, int epoch) {

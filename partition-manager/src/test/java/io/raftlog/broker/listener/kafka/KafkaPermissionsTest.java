@@ -4,121 +4,56 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Denials;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.api.MemoryNode;
-import io.raftlog.broker.api.Permissions;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.metadata.Commands;
 import io.raftlog.model.NodeAddress;
-import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
-import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.Type;
 import java.net.InetAddress;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractRequest;
-import org.apache.kafka.common.requests.DescribeAclsRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Tests that every API key of the Kafka listener goes through {@link Api}. */
+/**
+ * Tests how the Kafka listener asks the {@link Authorizer}. What each request needs is tested against a running node, by
+ * {@code PermissionsTest} in {@code chaos-tests/kafka}.
+ */
 class KafkaPermissionsTest {
-    /**
-     * The expected permissions of each API key. The name in parentheses is the request field that identifies the
-     * resource. The error after the semicolon is returned while the node is not ready.
-     */
-    private static final String PERMISSIONS = """
-            Produce: WRITE Topic(name), WRITE TransactionalId(transactionalId); NOT_LEADER_OR_FOLLOWER
-            Fetch: READ Topic(topic); NOT_LEADER_OR_FOLLOWER
-            ListOffsets: DESCRIBE Topic(name); NOT_LEADER_OR_FOLLOWER
-            Metadata: DESCRIBE Topic(name)
-            OffsetCommit: READ Group(groupId), READ Topic(name)
-            OffsetFetch: DESCRIBE Group(groupId)
-            FindCoordinator: DESCRIBE Group(coordinatorKeys)
-            JoinGroup: READ Group(groupId)
-            Heartbeat: READ Group(groupId)
-            LeaveGroup: READ Group(groupId)
-            SyncGroup: READ Group(groupId)
-            DescribeGroups: DESCRIBE Group(groups)
-            ListGroups: DESCRIBE Group(*)
-            SaslHandshake: nothing
-            ApiVersions: nothing
-            CreateTopics: CREATE Topic(name); NOT_CONTROLLER
-            DeleteTopics: DELETE Topic(name); NOT_CONTROLLER
-            DeleteRecords: DELETE Topic(name); NOT_LEADER_OR_FOLLOWER
-            InitProducerId: WRITE TransactionalId(transactionalId); COORDINATOR_LOAD_IN_PROGRESS
-            OffsetForLeaderEpoch: DESCRIBE Topic(topic); NOT_LEADER_OR_FOLLOWER
-            AddPartitionsToTxn: WRITE TransactionalId(v3AndBelowTransactionalId), WRITE Topic(name)
-            AddOffsetsToTxn: WRITE TransactionalId(transactionalId), READ Group(groupId)
-            EndTxn: WRITE TransactionalId(transactionalId)
-            WriteTxnMarkers: ALTER Cluster
-            TxnOffsetCommit: WRITE TransactionalId(transactionalId), READ Group(groupId), READ Topic(name)
-            DescribeAcls: DESCRIBE Cluster
-            CreateAcls: ALTER Cluster
-            DeleteAcls: ALTER Cluster
-            DescribeConfigs: DESCRIBE_CONFIGS Cluster
-            AlterConfigs: ALTER_CONFIGS Cluster
-            AlterReplicaLogDirs: ALTER Cluster
-            DescribeLogDirs: DESCRIBE Cluster
-            SaslAuthenticate: nothing
-            CreatePartitions: ALTER Topic(name); NOT_CONTROLLER
-            CreateDelegationToken: nothing
-            RenewDelegationToken: nothing
-            ExpireDelegationToken: nothing
-            DescribeDelegationToken: nothing
-            DeleteGroups: DELETE Group(groupsNames)
-            ElectLeaders: ALTER Cluster
-            IncrementalAlterConfigs: ALTER_CONFIGS Cluster
-            AlterPartitionReassignments: ALTER Cluster; NOT_CONTROLLER
-            ListPartitionReassignments: DESCRIBE Cluster
-            OffsetDelete: DELETE Group(groupId), READ Topic(name)
-            DescribeClientQuotas: DESCRIBE_CONFIGS Cluster
-            AlterClientQuotas: ALTER_CONFIGS Cluster
-            DescribeUserScramCredentials: DESCRIBE Cluster
-            AlterUserScramCredentials: ALTER Cluster
-            DescribeQuorum: DESCRIBE Cluster
-            UpdateFeatures: ALTER Cluster
-            DescribeCluster: nothing
-            DescribeProducers: READ Topic(name)
-            UnregisterBroker: ALTER Cluster; NOT_CONTROLLER
-            DescribeTransactions: DESCRIBE TransactionalId(transactionalIds)
-            ListTransactions: DESCRIBE TransactionalId(*)
-            ConsumerGroupHeartbeat: READ Group(groupId), DESCRIBE Topic(subscribedTopicNames)
-            ConsumerGroupDescribe: DESCRIBE Group(groupIds)
-            ListConfigResources: DESCRIBE_CONFIGS Cluster
-            DescribeTopicPartitions: DESCRIBE Topic(name)
-            ShareGroupHeartbeat: nothing
-            ShareGroupDescribe: nothing
-            ShareFetch: nothing
-            ShareAcknowledge: nothing
-            AddRaftVoter: ALTER Cluster
-            RemoveRaftVoter: ALTER Cluster
-            InitializeShareGroupState: nothing
-            ReadShareGroupState: nothing
-            WriteShareGroupState: nothing
-            DeleteShareGroupState: nothing
-            ReadShareGroupStateSummary: nothing
-            StreamsGroupHeartbeat: READ Group(groupId)
-            StreamsGroupDescribe: DESCRIBE Group(groupIds)
-            DescribeShareGroupOffsets: nothing
-            AlterShareGroupOffsets: nothing
-            DeleteShareGroupOffsets: nothing
+    /** The requests that need a ready node, and the error that they get from another. */
+    private static final String NOT_READY = """
+            Produce: NOT_LEADER_OR_FOLLOWER
+            Fetch: NOT_LEADER_OR_FOLLOWER
+            ListOffsets: NOT_LEADER_OR_FOLLOWER
+            CreateTopics: NOT_CONTROLLER
+            DeleteTopics: NOT_CONTROLLER
+            DeleteRecords: NOT_LEADER_OR_FOLLOWER
+            InitProducerId: COORDINATOR_LOAD_IN_PROGRESS
+            OffsetForLeaderEpoch: NOT_LEADER_OR_FOLLOWER
+            CreateAcls: NOT_CONTROLLER
+            DeleteAcls: NOT_CONTROLLER
+            CreatePartitions: NOT_CONTROLLER
+            AlterPartitionReassignments: NOT_CONTROLLER
+            AlterClientQuotas: NOT_CONTROLLER
+            AlterUserScramCredentials: NOT_CONTROLLER
+            UnregisterBroker: NOT_CONTROLLER
             """;
 
     private final MemoryNode node = new MemoryNode();
@@ -128,45 +63,67 @@ class KafkaPermissionsTest {
     private final Liveness liveness = MemoryBackend.livenessWithoutPeers();
 
     @Test
-    void everyKeyNeedsItsPermissions() throws Exception {
+    void requestsThatNeedAReadyNodeHaveAnErrorThatClientsRetry() throws Exception {
         var table = new StringBuilder();
         for (ApiKeys key : served(apis(Authorizer.ALLOW_ALL))) {
-            KafkaPermissions.Rule rule = KafkaPermissions.of(key);
-            ApiMessage request = key.messageType.newRequest();
-            fill(request);
-            String notReady = rule.notReady() == Errors.NONE ? "" : "; " + rule.notReady();
-            table.append(key.name + ": " + Permissions.text(rule.permissions().apply(request)) + notReady + "\n");
+            Errors notReady = KafkaPermissions.of(key).notReady();
+            table.append(notReady == Errors.NONE ? "" : key.name + ": " + notReady + "\n");
         }
 
-        assertThat(table.toString()).isEqualTo(PERMISSIONS);
+        assertThat(table.toString()).isEqualTo(NOT_READY);
     }
 
-    /** The requests are empty, to verify that a request without resources cannot bypass the authorizer. */
     @Test
-    void aDeniedRequestGetsTheErrorResponseAndIsCounted() throws NodeStartException {
-        List<Caller> callers = new ArrayList<>();
-        KafkaApis apis = apis((caller, permission) -> {
-            callers.add(caller);
-            return false;
-        });
-        List<ApiKeys> guarded = served(apis).stream()
-                .filter(key -> !PERMISSIONS.contains("\n" + key.name + ": nothing"))
-                .toList();
+    void aDeniedRequestIsCountedAndProposesNothing() throws NodeStartException {
+        KafkaApis apis = apis((caller, permission) -> false);
 
-        for (ApiKeys key : guarded) {
-            KafkaRequest request = emptyRequest(key);
-            Reply expected = Reply.error(request.body(), Errors.POLICY_VIOLATION.exception("denied"));
-
-            assertThat(apis.handle(List.of(request)).get(0).join().message())
-                    .as(key.name)
-                    .isEqualTo(expected.message());
-        }
-        assertThat(callers)
-                .hasSameSizeAs(guarded)
-                .containsOnly(Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"));
-        assertThat(counted)
-                .isEqualTo(guarded.stream().map(key -> "kafka." + key.name).toList());
+        assertThat(call(apis, emptyRequest(ApiKeys.UNREGISTER_BROKER))).isEqualTo("CLUSTER_AUTHORIZATION_FAILED");
+        assertThat(counted).containsExactly("kafka.UnregisterBroker");
         assertThat(node.proposed).isEmpty();
+    }
+
+    @Test
+    void aNodeThatIsNotReadyDeniesNothingForGood() throws NodeStartException {
+        KafkaApis apis = apis((caller, permission) -> false);
+        node.gate.stop();
+
+        assertThat(call(apis, emptyRequest(ApiKeys.HEARTBEAT))).isEqualTo("COORDINATOR_NOT_AVAILABLE");
+        assertThat(call(apis, request(new MetadataRequest.Builder(List.of("orders"), false).build())))
+                .isEqualTo("UNKNOWN_TOPIC_OR_PARTITION");
+    }
+
+    @Test
+    void allDeniedEntriesAreRefusedButOnlyTheFirstAreAudited() throws NodeStartException {
+        List<Permission> audited = new ArrayList<>();
+        KafkaApis apis = apis(new Authorizer() {
+            @Override
+            public boolean allows(Caller caller, Permission permission) {
+                return false;
+            }
+
+            @Override
+            public Denials check(Caller caller, String request, Collection<Permission> permissions) {
+                audited.addAll(permissions);
+                return Authorizer.super.check(caller, request, permissions);
+            }
+        });
+        List<String> names = IntStream.range(0, 100).mapToObj(i -> "topic-" + i).toList();
+
+        var response = (MetadataResponseData) Objects.requireNonNull(
+                apis.handle(List.of(request(new MetadataRequest.Builder(names, true).build())))
+                        .get(0)
+                        .join()
+                        .message());
+
+        assertThat(response.topics())
+                .hasSameSizeAs(names)
+                .allMatch(topic -> topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code());
+        assertThat(audited).hasSize(16);
+        assertThat(node.proposed).isEmpty();
+    }
+
+    private static String call(KafkaApis apis, KafkaRequest request) {
+        return ResponseErrors.nameIn(apis.handle(List.of(request)).get(0).join().message());
     }
 
     @Test
@@ -198,10 +155,6 @@ class KafkaPermissionsTest {
     }
 
     private static KafkaRequest emptyRequest(ApiKeys key) {
-        if (key == ApiKeys.DESCRIBE_ACLS) {
-            return request(
-                    new DescribeAclsRequest.Builder(AclBindingFilter.ANY).build()); // An empty filter is invalid.
-        }
         short version = key.latestVersion(false);
         return request(AbstractRequest.parseRequest(
                         key, version, MessageUtil.toByteBufferAccessor(key.messageType.newRequest(), version))
@@ -214,34 +167,5 @@ class KafkaPermissionsTest {
                 KafkaConnection.contextOf(header, Caller.anonymous(InetAddress.getLoopbackAddress(), "connection")),
                 body,
                 new AppendOrder());
-    }
-
-    /**
-     * Populates a request: each string is set to its field name, and each list of strings or messages gets one entry.
-     */
-    @SuppressWarnings("unchecked") // The entry has the element type of the collection.
-    private static void fill(Object message) throws ReflectiveOperationException {
-        for (Field field : message.getClass().getDeclaredFields()) {
-            field.setAccessible(true);
-            if (field.getType() == String.class && !Modifier.isStatic(field.getModifiers())) {
-                field.set(message, field.getName());
-            } else if (Collection.class.isAssignableFrom(field.getType())) {
-                boolean list = field.getType() == List.class;
-                Type type = list ? field.getGenericType() : field.getType().getGenericSuperclass();
-                Class<?> element = (Class<?>) ((ParameterizedType) type).getActualTypeArguments()[0];
-                var entries = (Collection<Object>)
-                        (list
-                                ? new ArrayList<>()
-                                : field.getType().getConstructor().newInstance());
-                if (element == String.class) {
-                    entries.add(field.getName());
-                } else if (Message.class.isAssignableFrom(element)) {
-                    Object entry = element.getConstructor().newInstance();
-                    fill(entry);
-                    entries.add(entry);
-                }
-                field.set(message, entries);
-            }
-        }
     }
 }

@@ -2,11 +2,14 @@ package io.raftlog.broker.listener.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
 import java.net.InetAddress;
@@ -17,7 +20,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -128,7 +133,9 @@ class TopicCreationTest {
         var request = new CreateTopicsRequestData().setTimeoutMs(timeoutMs);
         request.topics()
                 .add(new CreatableTopic().setName(name).setNumPartitions(2).setReplicationFactor((short) replicas));
-        return requests.create(caller, request)
+        var header = new RequestHeader(ApiKeys.CREATE_TOPICS, ApiKeys.CREATE_TOPICS.latestVersion(), "client", 1);
+        var api = new Api(Authorizer.ALLOW_ALL, node.gate, NodeMeter.NONE);
+        return requests.create(new RequestAccess(api, KafkaConnection.contextOf(header, caller)), request)
                 .thenApply(
                         response -> Errors.forCode(response.topics().find(name).errorCode()));
     }
