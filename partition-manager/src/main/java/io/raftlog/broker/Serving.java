@@ -2,6 +2,7 @@ package io.raftlog.broker;
 
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.BatchValidation;
+import io.raftlog.broker.api.ClientQuotas;
 import io.raftlog.broker.api.CompactionHandler;
 import io.raftlog.broker.api.ConfigCapacity;
 import io.raftlog.broker.api.ConfigHandler;
@@ -125,8 +126,9 @@ record Serving(
         TransactionCommands commands = startTransactionTasks(node, storage, consensus, coordinator, recovery);
         var transactionGate =
                 new TransactionGate(node.images(), commands, threads.timer(), threads.requests(), node.clock());
+        var quotas = new ClientQuotas(() -> node.images().latest().access().quotas(), node.meter(), System::nanoTime);
         var shared = new Shared(
-                new Api(node.authorizer(), gate, node.meter()),
+                new Api(node.authorizer(), quotas, gate, node.meter()),
                 gate,
                 readiness,
                 metadata,

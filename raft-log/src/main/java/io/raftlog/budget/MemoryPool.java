@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A memory budget that callers share. It counts bytes and allocates nothing. Each request, response or frame holds a
- * {@link Lease}, and each lease has an owner, usually the caller's address.
+ * {@link Lease}, and each lease has an owner, usually the caller's user or address.
  *
  * <ul>
  *   <li><b>Fairness.</b> The next grant goes to the owner that would then hold the least (max-min fairness).

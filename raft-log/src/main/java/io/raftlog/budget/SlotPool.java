@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>It has never completed a request, although it had time to.
- *   <li>Its address has the most slots.
+ *   <li>Its owner has the most slots. The owner is the user that has logged in, or else the address.
  *   <li>It has no request in progress.
  *   <li>It has been inactive for the longest time.
  * </ol>
@@ -44,7 +44,10 @@ public final class SlotPool {
     /** A snapshot for metrics. {@code evicted} and {@code refused} are totals since the start. */
     public record Usage(int limit, int open, long evicted, long refused) {}
 
-    /** The number of slots of one address. */
+    /** A user as the owner of slots and leases. */
+    private record User(String principal) {}
+
+    /** The number of slots of one address or owner. */
     private static final class Count {
         private int slots;
     }
@@ -54,7 +57,8 @@ public final class SlotPool {
     private final int limitPerAddress;
     private final LongSupplier nanoTime;
     private final Set<Slot> slots = new LinkedHashSet<>();
-    private final Map<InetAddress, Count> counts = new HashMap<>();
+    private final Map<Object, Count> byAddress = new HashMap<>();
+    private final Map<Object, Count> byOwner = new HashMap<>();
     private long admissions;
     private long evictions;
     private long refusals;
@@ -79,11 +83,15 @@ public final class SlotPool {
         private volatile long activeAtNanos = nanoTime.getAsLong();
         private volatile boolean used;
         private volatile boolean busy;
+        private volatile Object owner;
+        private Count ofOwner;
         private boolean evicted;
 
-        private Slot(InetAddress address, Count ofAddress, Runnable onEviction) {
+        private Slot(InetAddress address, Runnable onEviction) {
             this.address = address;
-            this.ofAddress = ofAddress;
+            this.ofAddress = increment(byAddress, address);
+            this.owner = address;
+            this.ofOwner = increment(byOwner, address);
             this.onEviction = onEviction;
         }
 
@@ -93,11 +101,33 @@ public final class SlotPool {
 
         /**
          * The owner of this connection's leases in a {@link MemoryPool}. Once the connection has completed a request,
-         * the owner is its address. All connections that have not completed one share a single owner, so a flood of
+         * the owner is its user or else its address. All connections that have not completed one share a single owner, so a flood of
          * unused connections gets only one fair share, even from many addresses.
          */
         public Object owner() {
-            return used ? address : NEVER_USED;
+            return used ? owner : NEVER_USED;
+        }
+
+        /** Like {@link #owner}, but also before the first request is complete. */
+        public Object userOrAddress() {
+            return owner;
+        }
+
+        /**
+         * Counts the slot for a user instead of for its address. A user gets one share from any number of addresses,
+         * and the users behind one proxy get a share each.
+         */
+        public void assignTo(String principal) {
+            if (owner instanceof User known && known.principal().equals(principal)) {
+                return;
+            }
+            synchronized (SlotPool.this) {
+                if (slots.contains(this)) {
+                    decrement(byOwner, owner, ofOwner);
+                    owner = new User(principal);
+                    ofOwner = increment(byOwner, owner);
+                }
+            }
         }
 
         /** Records that a complete request has arrived, or has been answered. */
@@ -117,8 +147,9 @@ public final class SlotPool {
         }
 
         private void remove() {
-            if (slots.remove(this) && --ofAddress.slots == 0) {
-                counts.remove(address);
+            if (slots.remove(this)) {
+                decrement(byAddress, address, ofAddress);
+                decrement(byOwner, owner, ofOwner);
             }
         }
 
@@ -142,8 +173,8 @@ public final class SlotPool {
             if (unused != (!other.used && otherIsIdle)) {
                 return unused;
             }
-            if (ofAddress.slots != other.ofAddress.slots) {
-                return ofAddress.slots > other.ofAddress.slots;
+            if (ofOwner.slots != other.ofOwner.slots) {
+                return ofOwner.slots > other.ofOwner.slots;
             }
             return idle != otherIsIdle ? idle : activeAtNanos - other.activeAtNanos < 0;
         }
@@ -160,7 +191,7 @@ public final class SlotPool {
         Slot admitted = null;
         boolean warn = false;
         synchronized (this) {
-            Count known = counts.get(address);
+            Count known = byAddress.get(address);
             boolean addressIsFull = known != null && known.slots >= limitPerAddress;
             if (addressIsFull || slots.size() >= limit) {
                 victim = victim(addressIsFull ? known : null);
@@ -175,8 +206,7 @@ public final class SlotPool {
             if (addressIsFull && victim == null) {
                 refusals++;
             } else {
-                admitted = new Slot(address, counts.computeIfAbsent(address, first -> new Count()), onEviction);
-                admitted.ofAddress.slots++;
+                admitted = new Slot(address, onEviction);
                 slots.add(admitted);
             }
         }
@@ -187,6 +217,18 @@ public final class SlotPool {
             warn(victim == null ? address : victim.address);
         }
         return Optional.ofNullable(admitted);
+    }
+
+    private static Count increment(Map<Object, Count> counts, Object key) {
+        Count count = counts.computeIfAbsent(key, first -> new Count());
+        count.slots++;
+        return count;
+    }
+
+    private static void decrement(Map<Object, Count> counts, Object key, Count count) {
+        if (--count.slots == 0) {
+            counts.remove(key);
+        }
     }
 
     /** @param only if not null, the slot to evict is chosen only among this address's slots that are not busy */

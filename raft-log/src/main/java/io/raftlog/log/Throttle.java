@@ -1,6 +1,7 @@
 package io.raftlog.log;
 
 import io.raftlog.log.disk.IoThrottle;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -15,8 +16,11 @@ public final class Throttle implements IoThrottle {
     private static final long MAX_BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     /** The shortest sleep. Shorter waits are skipped and accumulate, because threads cannot be woken that precisely. */
     private static final long MIN_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    /** The longest wait. It keeps a tiny rate from overflowing the clock. */
+    private static final long MAX_WAIT_NANOS = TimeUnit.DAYS.toNanos(1);
 
     private final long bytesPerSecond;
+    private final long burstNanos;
     private final LongSupplier nanoTime;
     /** The time at which all reserved bytes will have been sent. */
     private long sentAt;
@@ -27,19 +31,35 @@ public final class Throttle implements IoThrottle {
 
     /** @param nanoTime as {@link System#nanoTime} */
     Throttle(long bytesPerSecond, LongSupplier nanoTime) {
+        this(bytesPerSecond, MAX_BURST_NANOS, nanoTime.getAsLong(), nanoTime);
+    }
+
+    private Throttle(long bytesPerSecond, long burstNanos, long sentAt, LongSupplier nanoTime) {
         if (bytesPerSecond <= 0) {
             throw new IllegalArgumentException(bytesPerSecond + " bytes a second");
         }
         this.bytesPerSecond = bytesPerSecond;
         this.nanoTime = nanoTime;
-        this.sentAt = nanoTime.getAsLong();
+        this.burstNanos = burstNanos;
+        this.sentAt = sentAt;
+    }
+
+    /** Creates a throttle that credits up to {@code burst} of idle time, and that starts with that credit. */
+    public static Throttle withBurst(long bytesPerSecond, Duration burst, LongSupplier nanoTime) {
+        return new Throttle(bytesPerSecond, burst.toNanos(), nanoTime.getAsLong() - burst.toNanos(), nanoTime);
+    }
+
+    /** Whether the throttle has its whole credit. */
+    public synchronized boolean isIdle() {
+        return nanoTime.getAsLong() - sentAt >= burstNanos;
     }
 
     /** Reserves bytes without waiting; returns the nanoseconds until they may be sent. */
     public synchronized long reserve(long bytes) {
         long now = nanoTime.getAsLong();
-        long due = Math.max(sentAt, now - MAX_BURST_NANOS);
-        sentAt = due + (long) ((double) bytes * TimeUnit.SECONDS.toNanos(1) / bytesPerSecond);
+        long due = Math.max(sentAt, now - burstNanos);
+        double nanos = (double) bytes * TimeUnit.SECONDS.toNanos(1) / bytesPerSecond;
+        sentAt = due + (long) Math.min(nanos, (double) (MAX_WAIT_NANOS - (due - now)));
         return Math.max(0, due - now);
     }
 

@@ -97,6 +97,31 @@ class SlotPoolProperties {
                 .count();
     }
 
+    @Example
+    void aUserWithManyAddressesEvictsOnlyItselfAndNotTheUsersBehindAProxy() throws UnknownHostException {
+        var pool = new SlotPool("connections", LIMIT, LIMIT, () -> 0);
+        var evicted = new AtomicBoolean();
+        List<Object> owners = new ArrayList<>();
+        for (int user = 0; user < LIMIT / 2; user++) {
+            Slot slot = pool.admit(InetAddress.getLoopbackAddress(), () -> evicted.set(true))
+                    .orElseThrow();
+            slot.assignTo("User:" + user);
+            slot.markActive(false);
+            owners.add(slot.owner());
+        }
+
+        for (int i = 0; i < 10 * LIMIT; i++) {
+            Slot slot = pool.admit(InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) i}), () -> {})
+                    .orElseThrow();
+            slot.assignTo("User:flooder");
+            slot.markActive(true);
+            owners.add(slot.owner());
+        }
+
+        assertThat(evicted).isFalse();
+        assertThat(owners.stream().distinct()).hasSize(LIMIT / 2 + 1);
+    }
+
     /** For example, a flood of metrics scrapes must not evict the connection of a health probe. */
     @Example
     void aFloodOfCompleteRequestsDoesNotEvictANewcomerOfAnotherAddress() throws UnknownHostException {

@@ -23,10 +23,16 @@ public final class Api {
     public static final String OK = "ok";
 
     private final Authorizer authorizer;
+    private final ClientQuotas quotas;
     private final ServingGate gate;
     private final NodeMeter meter;
 
     public Api(Authorizer authorizer, ServingGate gate, NodeMeter meter) {
+        this(authorizer, ClientQuotas.NONE, gate, meter);
+    }
+
+    public Api(Authorizer authorizer, ClientQuotas quotas, ServingGate gate, NodeMeter meter) {
+        this.quotas = quotas;
         this.authorizer = authorizer;
         this.gate = gate;
         this.meter = meter;
@@ -87,6 +93,11 @@ public final class Api {
     /** Whether the node has started and is not stopping. */
     public boolean isReady() {
         return gate.refusal().isEmpty();
+    }
+
+    /** The listeners apply the quotas, because only they can pause a connection. */
+    public ClientQuotas quotas() {
+        return quotas;
     }
 
     /** Counts a request that its listener could not parse. */

@@ -49,6 +49,7 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     private final Timer appends;
     private final Timer forces;
     private final Map<String, Traffic> topics = new ConcurrentHashMap<>();
+    private final Map<String, Counter> throttledSeconds = new ConcurrentHashMap<>();
     private final Map<RequestKey, Counter> requests = new ConcurrentHashMap<>();
     /** Tests whether the failure detector suspects the previous leader of a partition. */
     private volatile Predicate<PartitionId> leaderSuspected = partition -> false;
@@ -94,6 +95,18 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     @Override
     public void fetched(PartitionId partition, int bytes) {
         traffic(partition).ifPresent(topic -> topic.fetchedBytes().increment(bytes));
+    }
+
+    @Override
+    public void throttled(String direction, long nanos) {
+        throttledSeconds
+                .computeIfAbsent(
+                        direction,
+                        absent -> Counter.builder("raftlog.quota.throttled.seconds")
+                                .description("Time for which quotas have paused connections")
+                                .tag("direction", direction)
+                                .register(registry))
+                .increment(nanos / 1e9);
     }
 
     @Override

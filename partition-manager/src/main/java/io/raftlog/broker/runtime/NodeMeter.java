@@ -21,6 +21,13 @@ public interface NodeMeter extends PartitionReplica.Observer {
     default void fetched(PartitionId partition, int bytes) {}
 
     /**
+     * Called when a quota pauses a connection, or extends its pause.
+     *
+     * @param direction {@code produce} or {@code consume}
+     */
+    default void throttled(String direction, long nanos) {}
+
+    /**
      * Called when a response was sent.
      *
      * @param code {@code ok}, or the first error in the response

@@ -15,6 +15,8 @@ import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.access.Permission.Resource;
 import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.ClientQuotas.Direction;
+import io.raftlog.broker.api.ClientQuotas.Pacer;
 import io.raftlog.broker.api.Endpoint;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchRequest.Target;
@@ -26,6 +28,8 @@ import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult.Appended;
 import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.AppendCopiesRequest;
 import io.raftlog.protocol.v1.AppendCopiesResponse;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.Error;
@@ -85,7 +89,9 @@ final class BrokerService {
                 request -> READ.topics(
                         request.getPartitionsList(), entry -> new Resource.TopicId(topicId(entry.getPartition()))),
                 (caller, request) -> handlers.fetch()
-                        .read(fetchRequest(request), CallBudget.current().response()),
+                        .read(
+                                fetchRequest(caller, request),
+                                CallBudget.current().response()),
                 (reply, result) -> result.accept(reply.partitions().stream()
                         .flatMap(fetched -> fetched.failure().stream())
                         .findFirst()
@@ -115,11 +121,7 @@ final class BrokerService {
                 // WRITE.
                 request -> List.of(
                         WRITE.topic(topicId(request.getPartition())), ALTER.topic(topicId(request.getPartition()))),
-                (caller, request) -> handlers.produce()
-                        .copy(Protos.partitionId(request.getPartition()), buffers(request.getBatchesList()))
-                        .thenApply(next -> AppendCopiesResponse.newBuilder()
-                                .setNextOffset(next)
-                                .build()));
+                service::appendCopies);
         endpoints.unary(
                 BrokerGrpc.getListOffsetsMethod(),
                 /* requiresReadyNode= */ true,
@@ -163,7 +165,37 @@ final class BrokerService {
         return batches.stream().map(ByteStrings::arrayBacked).toList();
     }
 
+    private CompletableFuture<AppendCopiesResponse> appendCopies(Caller caller, AppendCopiesRequest request) {
+        Pacer pacer = CallBudget.current().pacer(Direction.PRODUCE);
+        Duration delay = pacer.delay(caller);
+        if (!delay.isZero()) {
+            var refused = new CompletableFuture<AppendCopiesResponse>();
+            var failure = new RequestException(
+                    ErrorCode.BUSY,
+                    "the caller has used up its producer_byte_rate",
+                    "see the quotas:  raftlog quota list");
+            CallBudget.current().afterPause(delay, () -> refused.completeExceptionally(failure));
+            return refused;
+        }
+        pacer.charge(caller, request.getSerializedSize());
+        return handlers.produce()
+                .copy(Protos.partitionId(request.getPartition()), buffers(request.getBatchesList()))
+                .thenApply(next ->
+                        AppendCopiesResponse.newBuilder().setNextOffset(next).build());
+    }
+
     private void fetch(Caller caller, FetchRequest request, ServerCallStreamObserver<FetchResponse> call) {
+        Pacer pacer = CallBudget.current().pacer(Direction.CONSUME);
+        Duration delay = pacer.delay(caller);
+        if (!delay.isZero()) {
+            // A pause can outlast the call's deadline. So the client gets an empty response, and fetches again.
+            call.setOnCancelHandler(() -> {});
+            CallBudget.current().afterPause(delay, () -> {
+                call.onNext(FetchResponse.getDefaultInstance());
+                call.onCompleted();
+            });
+            return;
+        }
         CompletableFuture<FetchReply<ByteBuffer>> reply = api.call(fetch, caller, request);
         call.setOnCancelHandler(() -> {
             reply.cancel(false);
@@ -172,6 +204,13 @@ final class BrokerService {
         call.setOnCloseHandler(() -> reply.thenAccept(FetchReply::close));
         reply.whenComplete((fetched, failure) -> {
             if (!call.isCancelled()) {
+                if (failure == null && !api.quotas().isEmpty()) {
+                    pacer.charge(
+                            caller,
+                            fetched.partitions().stream()
+                                    .mapToLong(each -> each.batches().remaining())
+                                    .sum());
+                }
                 call.onNext(
                         failure == null
                                 ? fetchResponse(fetched)
@@ -181,7 +220,7 @@ final class BrokerService {
         });
     }
 
-    private static io.raftlog.broker.api.FetchRequest fetchRequest(FetchRequest request) {
+    private io.raftlog.broker.api.FetchRequest fetchRequest(Caller caller, FetchRequest request) {
         List<Target> targets = request.getPartitionsList().stream()
                 .map(entry -> new Target(
                         Protos.partitionId(entry.getPartition()),
@@ -193,7 +232,10 @@ final class BrokerService {
             limitRepetitions(targets.stream().map(Target::partition));
         }
         return new io.raftlog.broker.api.FetchRequest(
-                Duration.ofMillis(request.getMaxWaitMs()), request.getMinBytes(), request.getMaxBytes(), targets);
+                Duration.ofMillis(request.getMaxWaitMs()),
+                api.quotas().maxFetchBytes(caller, request.getMinBytes()),
+                api.quotas().maxFetchBytes(caller, request.getMaxBytes()),
+                targets);
     }
 
     private static void limitRepetitions(Stream<PartitionId> partitions) {

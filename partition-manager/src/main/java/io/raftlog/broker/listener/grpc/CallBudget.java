@@ -3,15 +3,22 @@ package io.raftlog.broker.listener.grpc;
 import io.grpc.Context;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.api.ClientQuotas;
+import io.raftlog.broker.api.ClientQuotas.Direction;
+import io.raftlog.broker.api.ClientQuotas.Pacer;
 import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool.Slot;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,6 +46,15 @@ final class CallBudget extends ServerStreamTracer {
         void reserve(Lease lease, long received, long total);
 
         void markActive();
+
+        /** See {@link Slot#assignTo}. Thread-safe. */
+        void assignTo(String principal);
+
+        /** The pacer that all calls of the connection share. Thread-safe. */
+        Pacer pacer(Direction direction);
+
+        /** The connection's event loop. */
+        ScheduledExecutorService timer();
     }
 
     private static final Context.Key<CallBudget> CURRENT = Context.key("raftlog-call");
@@ -116,6 +132,23 @@ final class CallBudget extends ServerStreamTracer {
     /** Returns the budget of the call whose handler runs on this thread. */
     static CallBudget current() {
         return Objects.requireNonNull(CURRENT.get());
+    }
+
+    /** Counts the call and its connection towards the share of the caller, if that has logged in. */
+    void assignTo(Caller caller) {
+        if (!caller.isAnonymous()) {
+            slot.assignTo(caller.principal());
+            connection.assignTo(caller.principal());
+        }
+    }
+
+    Pacer pacer(Direction direction) {
+        return connection.pacer(direction);
+    }
+
+    /** Runs an action, which must not block, when a call with this delay should ask its {@link #pacer} again. */
+    void afterPause(Duration delay, Runnable action) {
+        connection.timer().schedule(action, ClientQuotas.nextCheck(delay).toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /** The lease for records that a handler reads into the response. */

@@ -23,6 +23,9 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.raftlog.broker.api.ClientQuotas;
+import io.raftlog.broker.api.ClientQuotas.Direction;
+import io.raftlog.broker.api.ClientQuotas.Pacer;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.listener.network.LimitedReads;
 import io.raftlog.budget.MemoryPool.Lease;
@@ -35,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -73,12 +77,14 @@ final class CallLimits {
     private static final ThreadLocal<@Nullable CallBudget> STARTING = new ThreadLocal<>();
 
     private final NodeBudgets budgets;
+    private final ClientQuotas quotas;
     private final Set<String> streamingPaths;
     private final Duration timeout;
 
     /** @param timeout the time limit of a unary call, including the time that the caller takes to send and to read */
-    CallLimits(NodeBudgets budgets, List<ServerServiceDefinition> services, Duration timeout) {
+    CallLimits(NodeBudgets budgets, ClientQuotas quotas, List<ServerServiceDefinition> services, Duration timeout) {
         this.budgets = budgets;
+        this.quotas = quotas;
         this.timeout = timeout;
         this.streamingPaths = services.stream()
                 .flatMap(service -> service.getMethods().stream())
@@ -105,6 +111,8 @@ final class CallLimits {
         private final Channel channel;
         private final Slot slot;
         private final Map<Integer, CallBudget> calls = new HashMap<>();
+        private final Pacer produce = quotas.newPacer(Direction.PRODUCE);
+        private final Pacer consume = quotas.newPacer(Direction.CONSUME);
 
         /**
          * The lease for outbound frames that do not fit into the socket buffer, such as the replies to a flood of
@@ -178,7 +186,7 @@ final class CallLimits {
                             .admit(slot.address(), this::abort)
                             .orElseThrow(() ->
                                     Http2Exception.streamError(stream, Http2Error.REFUSED_STREAM, "too many calls")),
-                    budgets.responses().lease(slot.address(), this::abort, this::isPausedByQuorum),
+                    budgets.responses().lease(slot.userOrAddress(), this::abort, this::isPausedByQuorum),
                     streaming);
             if (!streaming) {
                 call.expireWith(channel.eventLoop().schedule(call::timeOut, timeout.toMillis(), TimeUnit.MILLISECONDS));
@@ -232,6 +240,21 @@ final class CallLimits {
         @Override
         public void markActive() {
             slot.markActive(true);
+        }
+
+        @Override
+        public void assignTo(String principal) {
+            slot.assignTo(principal);
+        }
+
+        @Override
+        public Pacer pacer(Direction direction) {
+            return direction == Direction.PRODUCE ? produce : consume;
+        }
+
+        @Override
+        public ScheduledExecutorService timer() {
+            return channel.eventLoop();
         }
 
         /**

@@ -110,7 +110,7 @@ final class GrpcEndpoints {
 
     /**
      * Returns the executor of a call. Produce streams and fetches use all threads. All other calls run one at a time
-     * per client address. A small request can be expensive to answer, so a flood of such requests would otherwise fill
+     * per user or address. A small request can be expensive to answer, so a flood of such requests would otherwise fill
      * the thread pool's queue.
      */
     Executor executorOf(ServerCall<?, ?> call) {
@@ -120,11 +120,11 @@ final class GrpcEndpoints {
     }
 
     /**
-     * Returns an executor that queues tasks under the caller's IP address. The queues of all addresses are served
-     * round-robin.
+     * Returns an executor that queues tasks under the caller's user, or its IP address if it has not logged in. The
+     * queues are served round-robin.
      */
     Executor executorOf(Caller caller) {
-        return task -> turns.supply(caller.address(), () -> {
+        return task -> turns.supply(caller.isAnonymous() ? caller.address() : caller.principal(), () -> {
             task.run();
             return true;
         });
@@ -308,8 +308,11 @@ final class GrpcEndpoints {
     /** Binds a method that streams or can be cancelled. Its handler must pass each request to {@link Api#call}. */
     <Q, R> void bind(MethodDescriptor<Q, R> method, Function<Caller, ServerCallHandler<Q, R>> handler) {
         services.computeIfAbsent(String.valueOf(method.getServiceName()), ServerServiceDefinition::builder)
-                .addMethod(
-                        method, (call, headers) -> handler.apply(caller(call)).startCall(call, headers));
+                .addMethod(method, (call, headers) -> {
+                    Caller caller = caller(call);
+                    CallBudget.current().assignTo(caller);
+                    return handler.apply(caller).startCall(call, headers);
+                });
     }
 
     List<ServerServiceDefinition> services() {

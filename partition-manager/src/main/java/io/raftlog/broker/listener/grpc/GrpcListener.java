@@ -87,7 +87,7 @@ public final class GrpcListener implements AutoCloseable {
         List<ServerServiceDefinition> all = endpoints.services().stream()
                 .map(service -> MessageGuard.around(service, services.api()))
                 .toList();
-        var limits = new CallLimits(budgets, all, CALL_TIMEOUT);
+        var limits = new CallLimits(budgets, services.api().quotas(), all, CALL_TIMEOUT);
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-network", true), NioIoHandler.newFactory());
         try {

@@ -6,17 +6,20 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.ClientQuotas.Direction;
+import io.raftlog.broker.api.ClientQuotas.Pacer;
 import io.raftlog.broker.api.Endpoint;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.protocol.v1.ProduceRequest;
 import io.raftlog.protocol.v1.ProduceResponse;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * One producer's stream. It requests the next message only while in-flight bytes, in-flight batches and unread
- * responses are below their limits (back-pressure).
+ * responses are below their limits (back-pressure), and while no quota pauses the connection.
  *
  * <p>gRPC calls this class from one thread at a time. Responses come from any thread and are written under the lock.
  */
@@ -31,9 +34,12 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     private final Caller caller;
     private final ServerCallStreamObserver<ProduceResponse> out;
     private final int maxBytes;
+    private final CallBudget call = CallBudget.current();
+    private final Pacer pacer = call.pacer(Direction.PRODUCE);
     private long bytes;
     private int inFlight;
     private boolean nextRequested;
+    private boolean throttled;
     private boolean halfClosed;
     private boolean closed;
 
@@ -66,12 +72,13 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
             refuse(count + " batches in one request, not 1 to " + MAX_BATCHES);
             return;
         }
+        pacer.charge(caller, request.getSerializedSize());
         synchronized (this) {
             nextRequested = false;
             request.getBatchesList().forEach(batch -> bytes += weight(batch));
             inFlight += count;
         }
-        CompletableFuture<Void> answered = CallBudget.current().retainRequestUntil(new CompletableFuture<>());
+        CompletableFuture<Void> answered = call.retainRequestUntil(new CompletableFuture<>());
         api.call(endpoint, caller, request)
                 .exceptionally(failure -> Collections.nCopies(count, CompletableFuture.failedFuture(failure)))
                 .thenAccept(results -> {
@@ -127,10 +134,28 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     }
 
     private synchronized void requestNext() {
-        if (!nextRequested && !halfClosed && !closed && bytes < maxBytes && inFlight < MAX_IN_FLIGHT && out.isReady()) {
+        if (nextRequested
+                || throttled
+                || halfClosed
+                || closed
+                || bytes >= maxBytes
+                || inFlight >= MAX_IN_FLIGHT
+                || !out.isReady()) {
+            return;
+        }
+        Duration delay = pacer.delay(caller);
+        if (delay.isZero()) {
             nextRequested = true;
             out.request(1);
+        } else {
+            throttled = true;
+            call.afterPause(delay, this::endPause);
         }
+    }
+
+    private synchronized void endPause() {
+        throttled = false;
+        requestNext();
     }
 
     private synchronized void close() {

@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.ClientQuotas;
 import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.common.Futures;
 import java.util.Collections;
@@ -85,6 +86,10 @@ final class KafkaApis {
                     (context, request) -> CompletableFuture.completedFuture(
                             request.getErrorResponse(error.exception(message)).data()));
         }
+    }
+
+    ClientQuotas quotas() {
+        return api.quotas();
     }
 
     KeyedExecutor bulk() {

@@ -5,6 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.AppendOrder;
+import io.raftlog.broker.api.ClientQuotas;
 import io.raftlog.broker.group.hosted.CallerPrincipal;
 import io.raftlog.broker.listener.kafka.RequestFrames.Frame;
 import io.raftlog.broker.runtime.ListEntries;
@@ -105,6 +106,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     /** Requests that have started, and whose response is not written yet. */
     private final Deque<InFlight> inFlight = new ArrayDeque<>();
 
+    private final ConnectionThrottle throttle;
+    /** Whether a task will look at the connection again, which a quota has paused. */
+    private boolean recheckScheduled;
+
     private final AppendOrder order = new AppendOrder();
     private boolean tickScheduled;
     /**
@@ -146,6 +151,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         this.responses = responses;
         this.resumeQueue = resumeQueue;
         this.apis = apis;
+        this.throttle = new ConnectionThrottle(apis.quotas());
         this.errorLog = errorLog;
         this.frames = frames;
         this.maxIdle = maxIdle;
@@ -221,6 +227,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         pipelining |= !queued.isEmpty() || !inFlight.isEmpty();
         queued.add(next);
         pendingBytes += next.bytes();
+        Caller sender = CallerPrincipal.callerOf(requestContext);
+        if (!sender.isAnonymous()) {
+            slot.assignTo(sender.principal());
+        }
         slot.markActive(true);
         return true;
     }
@@ -294,7 +304,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private void countUnread(ChannelHandlerContext context) {
         if (unread == null) {
             unread = responses.lease(
-                    slot.address(), () -> context.pipeline().fireUserEventTriggered(RequestFrames.EVICTED));
+                    slot.userOrAddress(), () -> context.pipeline().fireUserEventTriggered(RequestFrames.EVICTED));
         }
         unread.resize(unflushedBytes);
     }
@@ -340,6 +350,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         List<Received> started = new ArrayList<>();
         Received previous = inFlight.isEmpty() ? null : inFlight.getLast().received();
         while (!queued.isEmpty() && (previous == null || queued.getFirst().mayOverlap(previous))) {
+            Received next = queued.getFirst();
+            if (!throttle.tryStart(next.context(), next.request(), next.bytes())) {
+                break;
+            }
             previous = queued.remove();
             started.add(previous);
         }
@@ -441,6 +455,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             reply.done().run();
             return false;
         }
+        throttle.beforeSend(requestContext, message);
         List<Object> response;
         try {
             response = ResponseWriter.write(
@@ -492,11 +507,26 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     }
 
     private void updateAutoRead(ChannelHandlerContext context) {
-        boolean mayRead = !frames.isWaiting() && mayRead();
+        Duration delay = throttle.delay();
+        if (!delay.isZero() && !recheckScheduled && context.channel().isActive()) {
+            recheckScheduled = true;
+            context.executor()
+                    .schedule(
+                            () -> recheck(context),
+                            ClientQuotas.nextCheck(delay).toNanos(),
+                            TimeUnit.NANOSECONDS);
+        }
+        boolean mayRead = delay.isZero() && !frames.isWaiting() && mayRead();
         if (context.channel().config().isAutoRead() != mayRead) {
             context.channel().config().setAutoRead(mayRead);
         }
         frames.setAwaitsQuorum(!mayRead && awaitsQuorum());
+    }
+
+    private void recheck(ChannelHandlerContext context) {
+        recheckScheduled = false;
+        throttle.recheck();
+        advance(context);
     }
 
     /**

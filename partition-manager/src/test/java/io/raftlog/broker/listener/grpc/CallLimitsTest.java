@@ -20,6 +20,7 @@ import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import io.raftlog.broker.api.ClientQuotas;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
@@ -420,7 +421,7 @@ class CallLimitsTest {
                             appending.complete(null);
                         })))
                 .build();
-        server = new CallLimits(budgets, List.of(service), timeout)
+        server = new CallLimits(budgets, ClientQuotas.NONE, List.of(service), timeout)
                 .install(NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)))
                 .bossEventLoopGroup(network)
                 .workerEventLoopGroup(network)
