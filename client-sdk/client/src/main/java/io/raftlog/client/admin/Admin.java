@@ -107,6 +107,9 @@ public interface Admin {
     /** The API to describe the nodes and their replicas, to move replicas, and to drain or remove nodes. */
     Placement placement();
 
+    /** The API for users, ACLs, quotas and the security mode. */
+    Security security();
+
     /** Raw access to partitions, for backup and restore. */
     Copies copies();
 }

@@ -14,6 +14,7 @@ import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.ReplicaStatus;
+import io.raftlog.client.admin.Security;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicChange;
 import io.raftlog.client.admin.TopicDescription;
@@ -370,6 +371,11 @@ public final class RoutedAdmin implements Admin {
     @Override
     public Placement placement() {
         return new RoutedPlacement(router, callbacks);
+    }
+
+    @Override
+    public Security security() {
+        return new RoutedSecurity(router, callbacks);
     }
 
     @Override

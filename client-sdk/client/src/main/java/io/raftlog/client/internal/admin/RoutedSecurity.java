@@ -1,0 +1,305 @@
+package io.raftlog.client.internal.admin;
+
+import static io.raftlog.protocol.SecurityProtos.aclsFromProto;
+import static io.raftlog.protocol.SecurityProtos.aclsToProto;
+import static io.raftlog.protocol.SecurityProtos.convert;
+import static io.raftlog.protocol.SecurityProtos.credentialsFromProto;
+import static io.raftlog.protocol.SecurityProtos.credentialsToProto;
+import static io.raftlog.protocol.SecurityProtos.fromProto;
+import static io.raftlog.protocol.SecurityProtos.toProto;
+
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.raftlog.client.admin.AccessDecision;
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.DeletedUser;
+import io.raftlog.client.admin.Identity;
+import io.raftlog.client.admin.ModeChange;
+import io.raftlog.client.admin.Security;
+import io.raftlog.client.admin.SecurityStatus;
+import io.raftlog.client.admin.User;
+import io.raftlog.client.admin.UserListing;
+import io.raftlog.client.routing.ClusterRouter;
+import io.raftlog.client.routing.Failures;
+import io.raftlog.model.Acl;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.model.Quota;
+import io.raftlog.model.QuotaEntity;
+import io.raftlog.model.ScramCredential;
+import io.raftlog.model.ScramMechanism;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.protocol.SecurityProtos;
+import io.raftlog.protocol.v1.AlterAclsRequest;
+import io.raftlog.protocol.v1.AlterQuotaRequest;
+import io.raftlog.protocol.v1.AlterUserRequest;
+import io.raftlog.protocol.v1.CreateUserRequest;
+import io.raftlog.protocol.v1.DeleteUserRequest;
+import io.raftlog.protocol.v1.ExplainAccessRequest;
+import io.raftlog.protocol.v1.GetSecurityStatusRequest;
+import io.raftlog.protocol.v1.ListAclsRequest;
+import io.raftlog.protocol.v1.ListQuotasRequest;
+import io.raftlog.protocol.v1.ListUsersRequest;
+import io.raftlog.protocol.v1.NodeSecurityStatus;
+import io.raftlog.protocol.v1.SecurityGrpc;
+import io.raftlog.protocol.v1.SetSecurityModeRequest;
+import io.raftlog.protocol.v1.UserInfo;
+import io.raftlog.protocol.v1.WhoAmIRequest;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Sends security calls through a {@link ClusterRouter}. */
+final class RoutedSecurity implements Security {
+    private static final int MAX_ACLS_PER_REQUEST = 1_000;
+    private static final Comparator<Acl> DENIES_LAST = Comparator.comparing(Acl::denies);
+
+    private final ClusterRouter router;
+    private final Executor callbacks;
+
+    RoutedSecurity(ClusterRouter router, Executor callbacks) {
+        this.router = router;
+        this.callbacks = callbacks;
+    }
+
+    @Override
+    public CompletableFuture<Identity> whoAmI() {
+        return call(
+                SecurityGrpc.getWhoAmIMethod(),
+                WhoAmIRequest.getDefaultInstance(),
+                response -> new Identity(
+                        response.getPrincipal(),
+                        response.getSuperuser(),
+                        response.getEncrypted(),
+                        response.getAddress(),
+                        response.getListener(),
+                        fromProto(response.getMode())));
+    }
+
+    @Override
+    public CompletableFuture<Void> createUser(User user, Collection<Acl> acls, ChangeMode mode) {
+        return change(
+                SecurityGrpc.getCreateUserMethod(),
+                CreateUserRequest.newBuilder()
+                        .setName(user.name())
+                        .addAllCredentials(credentialsToProto(user.credentials()))
+                        .addAllAcls(aclsToProto(acls))
+                        .setDryRun(mode == ChangeMode.DRY_RUN)
+                        .build());
+    }
+
+    @Override
+    public CompletableFuture<Void> setPassword(String name, String password) {
+        return change(
+                SecurityGrpc.getAlterUserMethod(), newPassword(name, password).build());
+    }
+
+    @Override
+    public CompletableFuture<Void> setPasswordAndDisconnect(String name, String password) {
+        return change(
+                SecurityGrpc.getAlterUserMethod(),
+                newPassword(name, password).setDisconnect(true).build());
+    }
+
+    private static AlterUserRequest.Builder newPassword(String name, String password) {
+        return AlterUserRequest.newBuilder()
+                .setName(name)
+                .addAllCredentials(credentialsToProto(ScramCredential.ofPassword(password)));
+    }
+
+    @Override
+    public CompletableFuture<DeletedUser> deleteUser(String name, ChangeMode mode) {
+        return call(
+                SecurityGrpc.getDeleteUserMethod(),
+                DeleteUserRequest.newBuilder()
+                        .setName(name)
+                        .setDryRun(mode == ChangeMode.DRY_RUN)
+                        .build(),
+                response -> new DeletedUser(
+                        aclsFromProto(response.getDeletedAclsList()), aclsFromProto(response.getKeptAclsList())));
+    }
+
+    @Override
+    public CompletableFuture<List<UserListing>> listUsers() {
+        return users(
+                ListUsersRequest.getDefaultInstance(),
+                user -> new UserListing(
+                        user.getName(),
+                        map(user.getCredentialsList(), each -> convert(each.getMechanism(), ScramMechanism.class))));
+    }
+
+    @Override
+    public CompletableFuture<List<User>> exportUsers() {
+        return users(
+                ListUsersRequest.newBuilder().setWithKeys(true).build(),
+                user -> new User(user.getName(), credentialsFromProto(user.getCredentialsList())));
+    }
+
+    private <T> CompletableFuture<List<T>> users(ListUsersRequest request, Function<UserInfo, T> decode) {
+        return call(SecurityGrpc.getListUsersMethod(), request, response -> map(response.getUsersList(), decode));
+    }
+
+    @Override
+    public CompletableFuture<List<Acl>> addAcls(Collection<Acl> acls, ChangeMode mode) {
+        return alterAcls(acls, DENIES_LAST.reversed(), AlterAclsRequest.Builder::addAllAdd, mode);
+    }
+
+    @Override
+    public CompletableFuture<List<Acl>> removeAcls(Collection<Acl> acls, ChangeMode mode) {
+        return alterAcls(acls, DENIES_LAST, AlterAclsRequest.Builder::addAllRemove, mode);
+    }
+
+    /** Sends the ACLs in the given order, one request after another. Completes with those that made a difference. */
+    private CompletableFuture<List<Acl>> alterAcls(
+            Collection<Acl> acls,
+            Comparator<Acl> order,
+            BiFunction<AlterAclsRequest.Builder, List<io.raftlog.protocol.v1.Acl>, AlterAclsRequest.Builder> field,
+            ChangeMode mode) {
+        var all = aclsToProto(acls.stream().distinct().sorted(order).toList());
+        CompletableFuture<List<Acl>> changed = CompletableFuture.completedFuture(List.of());
+        for (int from = 0; from < all.size(); from += MAX_ACLS_PER_REQUEST) {
+            var part = all.subList(from, Math.min(all.size(), from + MAX_ACLS_PER_REQUEST));
+            AlterAclsRequest request = field.apply(AlterAclsRequest.newBuilder(), part)
+                    .setDryRun(mode == ChangeMode.DRY_RUN)
+                    .build();
+            changed = changed.thenCompose(earlier -> router.change(SecurityGrpc.getAlterAclsMethod(), request)
+                    .thenApply(response -> Stream.of(
+                                    earlier,
+                                    aclsFromProto(response.getAddedList()),
+                                    aclsFromProto(response.getRemovedList()))
+                            .flatMap(List::stream)
+                            .sorted()
+                            .toList()));
+        }
+        return Failures.forApplications(changed, callbacks);
+    }
+
+    @Override
+    public CompletableFuture<List<Acl>> listAcls() {
+        return call(
+                SecurityGrpc.getListAclsMethod(),
+                ListAclsRequest.getDefaultInstance(),
+                response -> aclsFromProto(response.getAclsList()));
+    }
+
+    @Override
+    public CompletableFuture<AccessDecision> explain(
+            String user, String host, Acl.Operation operation, Acl.ResourceType type, String resourceName) {
+        return call(
+                SecurityGrpc.getExplainAccessMethod(),
+                ExplainAccessRequest.newBuilder()
+                        .setPrincipal(Acl.USER_PREFIX + user)
+                        .setHost(host)
+                        .setOperation(convert(operation, io.raftlog.protocol.v1.Acl.Operation.class))
+                        .setResourceType(convert(type, io.raftlog.protocol.v1.Acl.ResourceType.class))
+                        .setResourceName(resourceName)
+                        .build(),
+                response -> new AccessDecision(
+                        response.getAllowed(),
+                        response.getSuperuser(),
+                        response.hasRule() ? Optional.of(fromProto(response.getRule())) : Optional.empty(),
+                        response.getHint(),
+                        fromProto(response.getMode())));
+    }
+
+    @Override
+    public CompletableFuture<Void> alterQuota(
+            QuotaEntity entity, OptionalLong producerByteRate, OptionalLong consumerByteRate, ChangeMode mode) {
+        var request = AlterQuotaRequest.newBuilder().setEntity(toProto(entity)).setDryRun(mode == ChangeMode.DRY_RUN);
+        producerByteRate.ifPresent(request::setProducerByteRate);
+        consumerByteRate.ifPresent(request::setConsumerByteRate);
+        return change(SecurityGrpc.getAlterQuotaMethod(), request.build());
+    }
+
+    @Override
+    public CompletableFuture<List<Quota>> listQuotas() {
+        return call(
+                SecurityGrpc.getListQuotasMethod(),
+                ListQuotasRequest.getDefaultInstance(),
+                response -> map(response.getQuotasList(), SecurityProtos::fromProto));
+    }
+
+    @Override
+    public CompletableFuture<ModeChange> setMode(SecurityMode target, long confirmedRevision, ChangeMode mode) {
+        return call(
+                SecurityGrpc.getSetSecurityModeMethod(),
+                SetSecurityModeRequest.newBuilder()
+                        .setMode(toProto(target))
+                        .setConfirmedRevision(confirmedRevision)
+                        .setDryRun(mode == ChangeMode.DRY_RUN)
+                        .build(),
+                response -> new ModeChange(
+                        fromProto(response.getPreviousMode()),
+                        new ModeChange.Unconfirmed(
+                                response.getUnconfirmed().getRevision(),
+                                response.getUnconfirmed().getUsersList(),
+                                aclsFromProto(response.getUnconfirmed().getAclsList()),
+                                map(response.getUnconfirmed().getQuotasList(), SecurityProtos::fromProto))));
+    }
+
+    @Override
+    public CompletableFuture<SecurityStatus> status() {
+        return call(
+                SecurityGrpc.getGetSecurityStatusMethod(),
+                GetSecurityStatusRequest.getDefaultInstance(),
+                response -> new SecurityStatus(
+                        fromProto(response.getMode()),
+                        map(response.getNodesList(), RoutedSecurity::node),
+                        response.getSilentNodesList(),
+                        aclsFromProto(response.getSuggestionsList())));
+    }
+
+    private static SecurityStatus.Node node(NodeSecurityStatus node) {
+        return new SecurityStatus.Node(
+                node.getNodeId(),
+                node.getHasKeys(),
+                fromProto(node.getMode()),
+                map(
+                        node.getListenersList(),
+                        each -> new SecurityStatus.Listener(
+                                each.getName(),
+                                each.getKafka(),
+                                NodeAddress.parse(each.getAdvertised()),
+                                each.getSecured())),
+                map(
+                        node.getClientsList(),
+                        each -> new SecurityStatus.Client(
+                                each.getPrincipal(),
+                                each.getAddress(),
+                                each.getListener(),
+                                each.getClientId(),
+                                each.getEncrypted(),
+                                Instant.ofEpochMilli(each.getLastSeenMs()))),
+                map(
+                        node.getObservationsList(),
+                        each -> new SecurityStatus.Observation(
+                                each.getPrincipal(),
+                                each.getAddress(),
+                                convert(each.getOperation(), Acl.Operation.class),
+                                convert(each.getResourceType(), Acl.ResourceType.class),
+                                each.getResourceName(),
+                                each.getCount(),
+                                Instant.ofEpochMilli(each.getLastSeenMs()))),
+                node.getIncomplete());
+    }
+
+    private static <A, B> List<B> map(List<A> elements, Function<A, B> function) {
+        return elements.stream().map(function).toList();
+    }
+
+    private <Q, A extends Message> CompletableFuture<Void> change(MethodDescriptor<Q, A> method, Q request) {
+        return Failures.forApplications(router.change(method, request).thenAccept(response -> {}), callbacks);
+    }
+
+    private <Q, A extends Message, R> CompletableFuture<R> call(
+            MethodDescriptor<Q, A> method, Q request, Function<A, R> decode) {
+        return Failures.forApplications(router.change(method, request).thenApply(decode), callbacks);
+    }
+}
