@@ -1,6 +1,7 @@
 package io.raftlog.broker;
 
 import io.raftlog.broker.access.FirstAdmin;
+import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.leadership.LeaderBalancer;
@@ -45,6 +46,7 @@ final class BackgroundTasks implements AutoCloseable {
     private static final Duration RECONCILE_BACKOFF = Duration.ofSeconds(1);
 
     private final LatestMetadata images;
+    private final NodeSecurity security;
     private final NodeReadiness readiness;
     private final Registration registration;
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
@@ -69,6 +71,7 @@ final class BackgroundTasks implements AutoCloseable {
         UUID metadataGroupId = consensus.metadata().groupId();
         Duration transfer = config.timing().election().multipliedBy(2);
         this.images = node.images();
+        this.security = node.security();
         this.readiness = serving.readiness();
         this.logs = logs;
         this.registration = registration(node, storage, consensus, serving);
@@ -170,6 +173,7 @@ final class BackgroundTasks implements AutoCloseable {
      */
     CompletableFuture<Void> start(ServingGate gate, Runnable registered) {
         CompletableFuture<Void> admitted = registration.outcome().thenRun(() -> {
+            security.caughtUp();
             registered.run();
             gate.open();
             images.listen(image -> {

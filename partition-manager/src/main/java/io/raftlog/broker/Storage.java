@@ -56,8 +56,7 @@ record Storage(
         HaltHistory halts = HaltHistory.open(directory, config.nodeId());
         node.notices().add(halts::notices);
         FailStop failStop = halting.apply(halts.notes());
-        node.security().persist();
-        node.images().listen(image -> node.security().follow(image, directory.directoryId(), failStop));
+        node.security().follow(node.images(), directory.directoryId(), failStop);
         List<StatusNotice> codecs = NativeCodecs.prepare(config.nodeId(), directory.nativeLibraries());
         node.notices().add(() -> codecs);
         DiskSpaceGuard space = DiskSpaceGuard.open(directory.root(), config.disk());

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  */
 class NoticeRules {
     /** A line of NOTICE: {@code group: artifact, artifact (a remark)}, indented by two spaces. */
-    private static final Pattern LINE = Pattern.compile("^  [a-z0-9.-]+: (.+)$", Pattern.MULTILINE);
+    private static final Pattern LINE = Pattern.compile("^  [a-z0-9._-]+: (.+)$", Pattern.MULTILINE);
 
     /** Matches the heading of a licence that requires a copy of its text, and the artifacts listed under it. */
     private static final Pattern LICENCE_WITH_TEXT =

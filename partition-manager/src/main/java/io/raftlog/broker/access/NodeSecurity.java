@@ -4,6 +4,7 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
+import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.SecurityMode;
@@ -23,6 +24,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -56,6 +58,10 @@ public final class NodeSecurity implements PeerSecurity {
 
     private volatile ModeFile.Content inForce;
 
+    /** The last image that this object was given. Guarded by {@code this}. */
+    private MetadataImage newest = MetadataImage.EMPTY;
+
+    private volatile @Nullable FailStop failStop;
     private volatile boolean clusterAcceptsPlain;
     private volatile @Nullable TlsFileException badFile;
 
@@ -130,17 +136,63 @@ public final class NodeSecurity implements PeerSecurity {
     }
 
     /**
-     * Records that a new node has begun closed, so that it is still closed if it restarts with data before it has
-     * learnt the cluster's mode. Must be called when the data directory is locked, and before a Raft group is opened.
+     * Follows the cluster's mode from now on. Must be called when the data directory is locked, and before a Raft group
+     * is opened.
+     *
+     * @param directoryId identifies this node's data directory
      */
-    public void persist() throws NodeStartException {
+    public void follow(LatestMetadata images, UUID directoryId, FailStop failStop) throws NodeStartException {
         try {
+            // A new node must still be closed if it restarts with data, but before it has learnt the cluster's mode.
             if (beginsClosed()) {
                 file.write(inForce);
             }
         } catch (IOException e) {
             throw new NodeStartException(
                     ErrorCode.STORAGE_FAILED, "cannot write " + file.path() + ": " + e, "check the disk", e);
+        }
+        this.failStop = failStop;
+        images.listen(image -> onImage(image, directoryId));
+    }
+
+    /**
+     * Takes over the image's mode, unless the image is older than the data directory or than the mode in force. A node
+     * replays the cluster's history when it starts, and must not open because the cluster once was open.
+     */
+    private synchronized void onImage(MetadataImage image, UUID directoryId) {
+        newest = image;
+        boolean knowsDirectory = image.node(config.nodeId())
+                .filter(node -> node.directoryId().equals(directoryId))
+                .isPresent();
+        if (knowsDirectory && image.version() >= inForce.version()) {
+            takeOver(image);
+        }
+    }
+
+    /**
+     * Takes over the mode of the metadata, which must be up to date. Its version may still be lower than that of the
+     * mode in force, because a recovery from a lost majority can drop the last changes.
+     */
+    public synchronized void caughtUp() {
+        takeOver(newest);
+    }
+
+    private void takeOver(MetadataImage image) {
+        SecurityMode before = inForce.mode();
+        SecurityMode mode = image.access().mode();
+        // An open node needs no file, because a directory with data and without the file starts open.
+        if (mode == before && !beginsClosed() && image.version() >= inForce.version()) {
+            return;
+        }
+        inForce = new ModeFile.Content(mode, image.version());
+        try {
+            file.write(inForce);
+        } catch (IOException e) {
+            Objects.requireNonNull(failStop).halt("cannot record the security mode in " + file.path(), e);
+        }
+        if (mode != before) {
+            LOG.info("the security mode of node {} is now {}", config.nodeId(), mode.label());
+            listeners.forEach(listener -> listener.accept(mode));
         }
     }
 
@@ -162,35 +214,6 @@ public final class NodeSecurity implements PeerSecurity {
     /** Calls the listener after each change of {@link #mode}, on the thread that applies it. It must not block. */
     public void onModeChange(Consumer<SecurityMode> listener) {
         listeners.add(listener);
-    }
-
-    /**
-     * Takes over the mode of a metadata image, unless the image is older than what this node knows. A node replays the
-     * cluster's history when it starts, and must not open because the cluster once was open.
-     *
-     * @param directoryId identifies this node's data directory. An image without it is older than the directory
-     */
-    public synchronized void follow(MetadataImage image, UUID directoryId, FailStop failStop) {
-        boolean isCurrent = image.node(config.nodeId())
-                        .filter(node -> node.directoryId().equals(directoryId))
-                        .isPresent()
-                && image.version() >= inForce.version();
-        SecurityMode before = inForce.mode();
-        SecurityMode mode = image.access().mode();
-        // An open node needs no file, because a directory with data and without the file starts open.
-        if (!isCurrent || (mode == before && !beginsClosed())) {
-            return;
-        }
-        inForce = new ModeFile.Content(mode, image.version());
-        try {
-            file.write(inForce);
-        } catch (IOException e) {
-            failStop.halt("cannot record the security mode in " + file.path(), e);
-        }
-        if (mode != before) {
-            LOG.info("the security mode of node {} is now {}", config.nodeId(), mode);
-            listeners.forEach(listener -> listener.accept(mode));
-        }
     }
 
     public boolean hasKeys() {

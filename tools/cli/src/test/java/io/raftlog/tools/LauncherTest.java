@@ -70,6 +70,18 @@ class LauncherTest {
     }
 
     @Test
+    void aNodeDecodesBase64WithoutTheIntrinsicIfItsJvmHasThatOption() throws Exception {
+        String option = "-XX:-UseBASE64Intrinsics";
+        assertThat(run(dist.resolve("bin/raftlog"), "server", "start").out()).contains(option);
+
+        script(javaHome.resolve("bin/java"), "case $* in *" + option + "*) exit 1 ;; esac; echo \"$@\"");
+        Run without = run(dist.resolve("bin/raftlog"), "server", "start");
+
+        assertThat(without.exitCode()).isZero();
+        assertThat(without.out()).contains("server start");
+    }
+
+    @Test
     void aServerDoesNotGetTheJarsOfVerify() throws Exception {
         Path verify = Files.createFile(
                 Files.createDirectory(dist.resolve("lib/verify")).resolve("raftlog-verify-0.jar"));

@@ -116,7 +116,7 @@ public final class Registration {
                 return Duration.ZERO;
             }
             raiseNewCluster();
-            if (startsEnforcing.getAsBoolean()) {
+            if (state == MetadataReplica.State.OPEN && startsEnforcing.getAsBoolean()) {
                 startEnforcing();
             }
             MetadataReply reply = propose(Commands.registerNode(node, Format.NEWEST_LEVEL));
@@ -159,13 +159,14 @@ public final class Registration {
     }
 
     /**
-     * A node proposes only what the level in its own copy of the metadata allows. Raising the level is a new cluster's
-     * first change, so this node waits for that change. Otherwise the cluster could silently start open.
+     * A node proposes only what the level in its own copy of the metadata allows. So this node first waits for the raise
+     * of the level. Otherwise the cluster could silently start open.
      */
     private void startEnforcing() throws InterruptedException, ExecutionException, TimeoutException {
-        if (propose(Commands.barrier()) instanceof MetadataReply.Done done && done.version() == 1) {
-            await(done.version());
-            propose(Commands.startEnforcing(UUID.randomUUID()));
+        if (propose(Commands.barrier()) instanceof MetadataReply.Done done
+                && await(done.version()).nodes().isEmpty()
+                && propose(Commands.startEnforcing(UUID.randomUUID())) instanceof MetadataReply.Refused refused) {
+            throw new ExecutionException(new NodeStartException(refused.refusal()));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.tools.cluster;
 
+import io.raftlog.broker.config.TlsSettings;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.ErrorCode;
 import java.io.File;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
 /** Configures and starts node processes, which outlive this process. */
 final class NodeProcess {
     private static final String JVM_OPTIONS = "local-jvm.options";
+    private static final String COMPILER_DIRECTIVES = "compiler-directives.json";
 
     /** The CDS archive that the launcher script creates in a distribution. */
     private static final String CLASS_ARCHIVE = "server.jsa";
@@ -53,22 +55,26 @@ final class NodeProcess {
         cluster.config().forEach(config::setProperty);
         node.config().forEach(config::setProperty);
         LocalKeys.in(directory.root()).ifPresent(keys -> {
-            config.setProperty("security.file", keys.clusterFile().toString());
+            config.setProperty(TlsSettings.SECURITY_FILE, keys.clusterFile().toString());
             config.merge("security.superusers", LocalKeys.USER, (others, own) -> others + "," + own);
         });
+        boolean hasKeys = !config.getProperty(TlsSettings.SECURITY_FILE, "").isEmpty();
+        if (!hasKeys && !node.address().isLoopback()) {
+            // The node is in a network namespace that only this machine reaches.
+            config.putIfAbsent(TlsSettings.SECURITY, "off");
+        }
         config.setProperty("cluster.id", cluster.clusterId());
         config.setProperty("node.id", Integer.toString(node.id()));
         config.setProperty("data.dir", directory.data(node.id()).toString());
         config.setProperty("listen", node.address().toString());
         config.setProperty("raft.listen", node.raftAddress().toString());
         config.setProperty("cluster.nodes", foundingNodes(cluster));
-        try (InputStream options = NodeProcess.class.getResourceAsStream(JVM_OPTIONS)) {
+        try {
             OwnerOnly.createDirectory(directory.node(node.id()));
             OwnerOnly.createDirectory(directory.logs(node.id()));
             Path file = directory.node(node.id()).resolve("jvm.options");
-            OwnerOnly.write(
-                    file,
-                    new String(Objects.requireNonNull(options, JVM_OPTIONS).readAllBytes(), StandardCharsets.UTF_8));
+            String options = resource(JVM_OPTIONS);
+            OwnerOnly.write(file, hasKeys ? withFastCiphers(options, directory.node(node.id())) : options);
             Optional<Path> extraOptions = node.program()
                     .map(program -> Path.of(program, "conf", JVM_OPTIONS))
                     .filter(Files::exists);
@@ -78,6 +84,25 @@ final class NodeProcess {
             writeProperties(directory.node(node.id()).resolve("node.properties"), config);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write " + directory.node(node.id()), e);
+        }
+    }
+
+    /**
+     * Enables C2 for the JDK's ciphers, which the Raft port uses. Only C2 has the intrinsics for the processor's AES
+     * instructions, and without them TLS is a hundred times slower.
+     */
+    private static String withFastCiphers(String options, Path folder) throws IOException {
+        Path directives = folder.resolve(COMPILER_DIRECTIVES);
+        OwnerOnly.write(directives, resource(COMPILER_DIRECTIVES));
+        String quoted = directives.toString().replace("\\", "\\\\").replace("\"", "\\\"");
+        return options.replace(
+                "-XX:TieredStopAtLevel=1\n",
+                "-XX:+UnlockDiagnosticVMOptions\n\"-XX:CompilerDirectivesFile=" + quoted + "\"\n");
+    }
+
+    private static String resource(String name) throws IOException {
+        try (InputStream in = Objects.requireNonNull(NodeProcess.class.getResourceAsStream(name), name)) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 
