@@ -22,6 +22,9 @@ import io.raftlog.broker.api.ProduceRound;
 import io.raftlog.broker.api.RecoveryHandler;
 import io.raftlog.broker.api.ReplicaHandler;
 import io.raftlog.broker.api.Routing;
+import io.raftlog.broker.api.SecurityHandler;
+import io.raftlog.broker.api.SecurityPeers;
+import io.raftlog.broker.api.SecurityStatusHandler;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.api.TopicHandler;
@@ -55,6 +58,8 @@ import io.raftlog.format.Format;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
+import io.raftlog.protocol.SecurityProtos;
+import io.raftlog.protocol.v1.NodeSecurityStatus;
 import io.raftlog.raft.PeerPort;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -298,6 +303,14 @@ record Serving(
         node.resources().add(leaderQueries.serve(shared.gate()));
         var configCapacity = new ConfigCapacity();
         var topics = new TopicHandler(config.topicDefaults(), metadata, describer, configCapacity, clock);
+        var securityPeers = new SecurityPeers(
+                config.nodeId(),
+                consensus.host().peers().port(),
+                node.images(),
+                consensus.liveness()::suspects,
+                () -> securityStatus(node),
+                threads.requests());
+        node.resources().add(securityPeers.serve());
         return new Handlers(
                 produce,
                 fetch,
@@ -320,7 +333,17 @@ record Serving(
                         leaderQueries,
                         config.timing().groups(),
                         System::nanoTime),
-                new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, clock));
+                new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, clock),
+                new SecurityHandler(metadata, securityPeers, node.security()::mode, node.authorizer(), node.audit()),
+                new SecurityStatusHandler(metadata, securityPeers, node.authorizer()));
+    }
+
+    private static NodeSecurityStatus securityStatus(NodeContext node) {
+        return NodeSecurityStatus.newBuilder()
+                .setNodeId(node.config().nodeId())
+                .setHasKeys(node.security().hasKeys())
+                .setMode(SecurityProtos.toProto(node.security().mode()))
+                .build();
     }
 
     /** Starts a gRPC listener, and returns its advertised address. */

@@ -4,11 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.TransactionChanges;
+import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.Recover;
+import io.raftlog.model.Acl;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
+import io.raftlog.model.QuotaEntity;
+import io.raftlog.model.ScramCredential;
+import io.raftlog.model.ScramMechanism;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.protocol.v1.ScramCredential.Mechanism;
 import io.raftlog.raft.EntryPosition;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -59,16 +66,19 @@ class GoldenMetadataTest {
     void everyKindOfCommandHasGoldenBytes() throws Exception {
         var kinds = EnumSet.of(Command.CommandCase.COMMAND_NOT_SET);
         var changes = EnumSet.of(ChangeMembership.ChangeCase.CHANGE_NOT_SET);
+        var accessChanges = EnumSet.of(ChangeAccess.ChangeCase.CHANGE_NOT_SET);
         for (Golden golden : golden()) {
             if (COMMANDS.containsKey(golden.name())) {
                 Command command = Command.parseFrom(golden.bytes());
                 kinds.add(command.getCommandCase());
                 changes.add(command.getMembership().getChangeCase());
+                accessChanges.add(command.getAccess().getChangeCase());
             }
         }
 
         assertThat(kinds).containsExactlyInAnyOrder(Command.CommandCase.values());
         assertThat(changes).containsExactlyInAnyOrder(ChangeMembership.ChangeCase.values());
+        assertThat(accessChanges).containsExactlyInAnyOrder(ChangeAccess.ChangeCase.values());
     }
 
     @Test
@@ -179,10 +189,30 @@ class GoldenMetadataTest {
                         .addStrays(Commands.replica(PARTITION, 3))
                         .setNowMs(7)
                         .build()));
+        commands.putAll(accessCommands());
         return commands;
     }
 
-    /** The snapshot of level 2 also has transactions. */
+    private static Map<String, Command> accessCommands() {
+        var access = new AccessCommands();
+        List<ScramCredential> password = List.of(AccessCommands.credential(ScramMechanism.SCRAM_SHA_256, "secret"));
+        List<Acl> allow = List.of(AccessCommands.reads("shop", Acl.PermissionType.ALLOW, "orders"));
+        List<Acl> deny = List.of(AccessCommands.reads("shop", Acl.PermissionType.DENY, "payroll"));
+        var commands = new LinkedHashMap<String, Command>();
+        commands.put("create-first-user", access.createFirstUser("admin"));
+        commands.put("create-user", AccessCommands.unchecked(access.createUser("shop", password, allow)));
+        commands.put("alter-user", access.alterUser("shop", password, true));
+        commands.put("alter-credentials", access.alterCredentials("shop", password, Mechanism.SCRAM_SHA_256));
+        commands.put("delete-user", access.deleteUser("admin"));
+        commands.put("alter-acls", access.alterAcls(deny, allow));
+        commands.put("limit-writes", access.limitWrites(new QuotaEntity("shop", QuotaEntity.DEFAULT), 1_000));
+        commands.put("limit-reads", access.limitReads(new QuotaEntity(null, "app"), 2_000));
+        commands.put("set-mode", access.setMode(SecurityMode.OPEN, 9, 1, 2));
+        commands.put("start-enforcing", access.startEnforcing());
+        return commands;
+    }
+
+    /** The snapshot of level 2 also has transactions, users, ACLs and quotas. */
     private static MetadataSnapshot snapshot(int level) {
         MetadataFixture metadata = new MetadataFixture().nodes(4);
         metadata.create("orders", 1, 3);
@@ -193,6 +223,9 @@ class GoldenMetadataTest {
         metadata.accept(Commands.moveReplicas(List.of(Commands.move(partition, List.of(1, 2, 4)))));
         metadata.accept(Commands.replicasBegun(1, List.of(partition)));
         metadata.accept(Commands.replaceMetadataReplica(3, new UUID(0, 3)));
+        if (level >= Commands.ACCESS_LEVEL) {
+            accessCommands().values().forEach(metadata::accept);
+        }
         return new MetadataSnapshot(
                 new EntryPosition(3, 70),
                 metadata.state.image(),

@@ -30,6 +30,11 @@ public interface Authorizer {
         return Denials.among(permissions, needed -> allows(caller, needed), denied -> Denials.refusal(caller, denied));
     }
 
+    /** Whether no ACL applies to the caller. */
+    default boolean isSuperuser(Caller caller) {
+        return caller.superuser();
+    }
+
     /** Returns what the caller may do with a resource, among the operations of its type (KIP-430). */
     default Set<Operation> authorizedOperations(Caller caller, Resource resource) {
         Set<Operation> allowed = EnumSet.copyOf(resource.operations());

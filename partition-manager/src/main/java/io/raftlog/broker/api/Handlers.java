@@ -15,4 +15,6 @@ public record Handlers(
         NodeStatusHandler nodeStatus,
         QuorumHandler quorum,
         GroupHandler groups,
-        TransactionHandler transactions) {}
+        TransactionHandler transactions,
+        SecurityHandler security,
+        SecurityStatusHandler securityStatus) {}

@@ -186,9 +186,7 @@ public final class AccessDraft {
 
     private void put(User user) {
         users.put(user.name(), user);
-        if (command.getUnchecked()) {
-            unconfirmedUsers.add(user.name());
-        }
+        unconfirmedUsers.add(user.name());
     }
 
     private void remove(String user) {
@@ -202,7 +200,7 @@ public final class AccessDraft {
     }
 
     private void add(Acl acl) {
-        if (acls.add(acl) && command.getUnchecked()) {
+        if (acls.add(acl)) {
             unconfirmedAcls.add(acl);
         }
     }
@@ -225,9 +223,7 @@ public final class AccessDraft {
             unconfirmedQuotas.remove(entity);
         } else {
             quotas.put(entity, quota);
-            if (command.getUnchecked()) {
-                unconfirmedQuotas.add(entity);
-            }
+            unconfirmedQuotas.add(entity);
         }
         return Optional.empty();
     }

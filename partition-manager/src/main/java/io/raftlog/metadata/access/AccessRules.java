@@ -26,8 +26,11 @@ public final class AccessRules {
     /** The maximum number of ACLs in one command, which keeps its Raft entry under 1 MiB. */
     public static final int MAX_ACLS_PER_CHANGE = 1_000;
 
+    /** The maximum number of ACLs in a cluster. */
+    public static final int MAX_ACLS = 20_000;
+
     static final int MAX_USERS = 10_000;
-    static final int MAX_ACLS = 20_000;
+
     static final int MAX_QUOTAS = 10_000;
     static final int MAX_NAME_BYTES = 255;
     static final int MAX_SALT_BYTES = 128;

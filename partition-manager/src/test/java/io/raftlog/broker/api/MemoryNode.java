@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.access.Audit;
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
@@ -42,6 +43,7 @@ import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.Severity;
+import io.raftlog.protocol.v1.NodeSecurityStatus;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
@@ -177,6 +179,13 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 clock);
         var configCapacity = new ConfigCapacity();
         var topics = new TopicHandler(new NodeConfig.TopicDefaults(6, 3), metadata, describer, configCapacity, clock);
+        var peers = new SecurityPeers(
+                NODE,
+                PeerPorts.DISCONNECTED,
+                images,
+                node -> true,
+                NodeSecurityStatus::getDefaultInstance,
+                Runnable::run);
         return new Handlers(
                 produce(Duration.ZERO, Optional::empty),
                 fetch(1 << 20),
@@ -199,7 +208,10 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 status,
                 new QuorumHandler(Optional::empty, Optional::empty, PeerPorts.DISCONNECTED),
                 new GroupHandler(NODE, groups, transactions, metadata, leaderQueries, GROUP_SETTINGS, () -> 0),
-                new TransactionHandler(transactions, () -> groups.epoch(), metadata, clock));
+                new TransactionHandler(transactions, () -> groups.epoch(), metadata, clock),
+                new SecurityHandler(
+                        metadata, peers, () -> images.latest().access().mode(), Authorizer.ALLOW_ALL, Audit.NONE),
+                new SecurityStatusHandler(metadata, peers, Authorizer.ALLOW_ALL));
     }
 
     /** @param awaitLeader how long batches wait for a leader */

@@ -16,6 +16,7 @@ public record ClientServices(Api api, Handlers handlers, int maxBytesPerStream) 
         ClusterService.bind(endpoints, handlers);
         GroupService.bind(endpoints, handlers.groups(), handlers.configs());
         TransactionService.bind(endpoints, handlers.transactions());
+        SecurityService.bind(endpoints, handlers.security(), handlers.securityStatus());
         return endpoints;
     }
 }

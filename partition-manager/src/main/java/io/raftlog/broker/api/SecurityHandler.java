@@ -1,0 +1,282 @@
+package io.raftlog.broker.api;
+
+import static io.raftlog.broker.access.Permission.Operation.ALTER;
+import static io.raftlog.broker.access.Permission.Operation.ALTER_CONFIGS;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.raftlog.broker.access.Audit;
+import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Denials;
+import io.raftlog.broker.access.Permission;
+import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.access.AccessImage;
+import io.raftlog.metadata.access.AccessRules;
+import io.raftlog.metadata.v1.ChangeAccess;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.model.Acl;
+import io.raftlog.model.QuotaEntity;
+import io.raftlog.model.ScramCredential;
+import io.raftlog.model.ScramMechanism;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.SecurityProtos;
+import io.raftlog.protocol.v1.NodeSecurityStatus;
+import io.raftlog.protocol.v1.ScramCredential.Mechanism;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and changes users, ACLs, quotas and the security mode, for both protocols. A change is audited, and its future
+ * completes when all living nodes have applied it. Otherwise the first login of a new user could fail, and Kafka's
+ * clients do not retry that.
+ *
+ * <p>Thread-safe. Futures fail with a {@link RequestException}.
+ */
+public final class SecurityHandler {
+    private final MetadataAccess metadata;
+    private final SecurityPeers peers;
+    private final Supplier<SecurityMode> modeInForce;
+    private final Authorizer authorizer;
+    private final Audit audit;
+
+    /** @param modeInForce the mode by which {@code authorizer} decides */
+    public SecurityHandler(
+            MetadataAccess metadata,
+            SecurityPeers peers,
+            Supplier<SecurityMode> modeInForce,
+            Authorizer authorizer,
+            Audit audit) {
+        this.metadata = metadata;
+        this.peers = peers;
+        this.modeInForce = modeInForce;
+        this.authorizer = authorizer;
+        this.audit = audit;
+    }
+
+    /** Returns a state that includes every change that was committed before this call. */
+    public CompletableFuture<AccessImage> read() {
+        return metadata.freshImage().thenApply(MetadataImage::access);
+    }
+
+    /** Creates a user together with its ACLs, or nothing. */
+    public CompletableFuture<Void> createUser(
+            Caller caller, String name, List<ScramCredential> credentials, List<Acl> acls, boolean dryRun) {
+        var create = ChangeAccess.CreateUser.newBuilder()
+                .setName(name)
+                .addAllCredentials(SecurityProtos.credentialsToProto(credentials))
+                .addAllAcls(SecurityProtos.aclsToProto(acls));
+        return change(
+                caller,
+                "CreateUser",
+                ChangeAccess.newBuilder().setCreateUser(create),
+                dryRun,
+                withAcls(List.of("created user " + name), acls, List.of()));
+    }
+
+    /** @param credentials replace all that the user has; if there are none, those stay */
+    public CompletableFuture<Void> alterUser(
+            Caller caller, String name, List<ScramCredential> credentials, boolean disconnect) {
+        var alter = ChangeAccess.AlterUser.newBuilder()
+                .setName(name)
+                .addAllCredentials(SecurityProtos.credentialsToProto(credentials))
+                .setDisconnect(disconnect);
+        List<String> effects = new ArrayList<>();
+        if (!credentials.isEmpty()) {
+            effects.add("changed the password of user " + name);
+        }
+        if (disconnect) {
+            effects.add("disconnected user " + name);
+        }
+        return change(caller, "AlterUser", ChangeAccess.newBuilder().setAlterUser(alter), false, effects);
+    }
+
+    /** Changes single credentials. As in Kafka, the first one creates the user, and deleting the last one deletes it. */
+    public CompletableFuture<Void> alterCredentials(
+            Caller caller, String name, List<ScramCredential> upsert, List<ScramMechanism> delete) {
+        var alter = ChangeAccess.AlterCredentials.newBuilder()
+                .setName(name)
+                .addAllUpsert(SecurityProtos.credentialsToProto(upsert));
+        List<String> effects = new ArrayList<>();
+        upsert.forEach(credential -> effects.add("set " + credential + " for user " + name));
+        for (ScramMechanism mechanism : delete) {
+            alter.addDelete(SecurityProtos.convert(mechanism, Mechanism.class));
+            effects.add("deleted " + mechanism.mechanismName() + " of user " + name);
+        }
+        return change(
+                caller,
+                "AlterUserScramCredentials",
+                ChangeAccess.newBuilder().setAlterCredentials(alter),
+                false,
+                effects);
+    }
+
+    /** Deletes a user and its ACLs, except those that deny. Returns all ACLs that the user had. */
+    public CompletableFuture<List<Acl>> deleteUser(Caller caller, String name, boolean dryRun) {
+        List<Acl> acls = metadata.image().access().aclsOf(name);
+        List<Acl> deleted = acls.stream().filter(acl -> !acl.denies()).toList();
+        return change(
+                        caller,
+                        "DeleteUser",
+                        ChangeAccess.newBuilder().setDeleteUser(name),
+                        dryRun,
+                        withAcls(List.of("deleted user " + name), List.of(), deleted))
+                .thenApply(done -> acls);
+    }
+
+    /**
+     * Removes and adds at most {@link AccessRules#MAX_ACLS_PER_CHANGE} ACLs in one step. Returns the state before, as
+     * far as this node knew it.
+     */
+    public CompletableFuture<AccessImage> alterAcls(Caller caller, List<Acl> add, List<Acl> remove, boolean dryRun) {
+        AccessImage before = metadata.image().access();
+        var alter = ChangeAccess.AlterAcls.newBuilder()
+                .addAllAdd(SecurityProtos.aclsToProto(add))
+                .addAllRemove(SecurityProtos.aclsToProto(remove));
+        return change(
+                        caller,
+                        "AlterAcls",
+                        ChangeAccess.newBuilder().setAlterAcls(alter),
+                        dryRun,
+                        withAcls(List.of(), add, remove))
+                .thenApply(done -> before);
+    }
+
+    /** Adds any number of ACLs. If that takes several steps, those that deny come first. */
+    public CompletableFuture<Void> addAcls(Caller caller, List<Acl> acls) {
+        return inSteps(
+                acls, Comparator.comparing(acl -> !acl.denies()), step -> alterAcls(caller, step, List.of(), false));
+    }
+
+    /** Removes any number of ACLs. If that takes several steps, those that deny come last. */
+    public CompletableFuture<Void> removeAcls(Caller caller, List<Acl> acls) {
+        return inSteps(acls, Comparator.comparing(Acl::denies), step -> alterAcls(caller, List.of(), step, false));
+    }
+
+    /** The order ensures that no step allows what both the first and the last state deny. */
+    private static CompletableFuture<Void> inSteps(
+            List<Acl> acls, Comparator<Acl> order, Function<List<Acl>, CompletableFuture<?>> apply) {
+        List<Acl> sorted = acls.stream().sorted(order).toList();
+        CompletableFuture<?> done = completedFuture(null);
+        for (int from = 0; from < sorted.size(); from += AccessRules.MAX_ACLS_PER_CHANGE) {
+            List<Acl> step = sorted.subList(from, Math.min(sorted.size(), from + AccessRules.MAX_ACLS_PER_CHANGE));
+            done = done.thenCompose(previous -> apply.apply(step));
+        }
+        return done.thenApply(last -> null);
+    }
+
+    /** Sets limits in bytes per second. An absent rate stays as it is, and 0 removes it. */
+    public CompletableFuture<Void> alterQuota(
+            Caller caller, QuotaEntity entity, OptionalLong produce, OptionalLong consume, boolean dryRun) {
+        var alter = ChangeAccess.AlterQuota.newBuilder().setEntity(SecurityProtos.toProto(entity));
+        produce.ifPresent(alter::setProducerByteRate);
+        consume.ifPresent(alter::setConsumerByteRate);
+        List<String> effects = new ArrayList<>();
+        produce.ifPresent(rate -> effects.add(quotaEffect("producer_byte_rate", rate, entity)));
+        consume.ifPresent(rate -> effects.add(quotaEffect("consumer_byte_rate", rate, entity)));
+        return change(caller, "AlterQuota", ChangeAccess.newBuilder().setAlterQuota(alter), dryRun, effects);
+    }
+
+    private static String quotaEffect(String key, long rate, QuotaEntity entity) {
+        return (rate == 0 ? "removed " + key : "set " + key + "=" + rate) + " for " + entity;
+    }
+
+    /**
+     * Changes the mode, and returns the state before.
+     *
+     * @param confirmedRevision the revision whose unconfirmed users, ACLs and quotas the operator has accepted. A dry
+     *     run does not need it.
+     */
+    public CompletableFuture<AccessImage> setMode(
+            Caller caller, SecurityMode mode, long confirmedRevision, boolean dryRun) {
+        return metadata.freshImage().thenCompose(image -> {
+            AccessImage before = image.access();
+            var set = ChangeAccess.SetMode.newBuilder()
+                    .setMode(SecurityProtos.toProto(mode))
+                    .setConfirmedRevision(dryRun ? before.revision() : confirmedRevision);
+            CompletableFuture<Void> done = before.mode() == SecurityMode.OPEN && mode != SecurityMode.OPEN
+                    ? peers.gather(image).thenCompose(nodes -> leaveOpen(caller, set, nodes, dryRun))
+                    : setMode(caller, set, dryRun);
+            return done.thenApply(changed -> before);
+        });
+    }
+
+    /**
+     * Only a superuser can leave the mode {@code open}. Anybody else could have granted itself the permission, and would
+     * confirm its own ACLs. The others get a dry run first, because missing keys are the more helpful error.
+     */
+    private CompletableFuture<Void> leaveOpen(
+            Caller caller, ChangeAccess.SetMode.Builder set, List<NodeSecurityStatus> nodes, boolean dryRun) {
+        nodes.stream().filter(NodeSecurityStatus::getHasKeys).forEach(node -> set.addNodesWithKeys(node.getNodeId()));
+        if (authorizer.isSuperuser(caller)) {
+            return setMode(caller, set, dryRun);
+        }
+        set.setConfirmedRevision(metadata.image().access().revision());
+        return setMode(caller, set, true)
+                .thenCompose(possible -> new RequestException(
+                                ErrorCode.NOT_AUTHORIZED,
+                                "only a superuser can end the mode open, and " + caller.principal() + " is none",
+                                "repeat the command with --security-file cluster.pem, or as a user in security.superusers")
+                        .toFuture());
+    }
+
+    private CompletableFuture<Void> setMode(Caller caller, ChangeAccess.SetMode.Builder set, boolean dryRun) {
+        String effect =
+                "set the mode " + SecurityProtos.fromProto(set.getMode()).label();
+        return change(caller, "SetSecurityMode", ChangeAccess.newBuilder().setSetMode(set), dryRun, List.of(effect));
+    }
+
+    private static List<String> withAcls(List<String> effects, List<Acl> added, List<Acl> removed) {
+        List<String> all = new ArrayList<>(effects);
+        removed.forEach(acl -> all.add("removed the ACL " + acl));
+        added.forEach(acl -> all.add("added the ACL " + acl));
+        return all;
+    }
+
+    /** @param effects the lines for the audit log */
+    private CompletableFuture<Void> change(
+            Caller caller, String request, ChangeAccess.Builder change, boolean dryRun, List<String> effects) {
+        // The request may have been admitted in the mode open, just before the mode changed. So the mode is read first,
+        // and then the permission is checked again.
+        change.setUnchecked(modeInForce.get() == SecurityMode.OPEN);
+        Permission needed = (change.hasAlterQuota() ? ALTER_CONFIGS : ALTER).security();
+        if (!authorizer.allows(caller, needed)) {
+            Denials denials = authorizer.check(caller, request, List.of(needed));
+            if (!denials.isEmpty()) {
+                return new RequestException(denials.first()).toFuture();
+            }
+        }
+        Command command = Commands.changeAccess(UUID.randomUUID(), change);
+        Refusal invalid = AccessRules.check(command.getAccess()).orElse(null);
+        if (invalid != null) {
+            return new RequestException(invalid).toFuture();
+        }
+        if (dryRun) {
+            return metadata.change(command, true).thenApply(image -> null);
+        }
+        return metadata.change(command)
+                .whenComplete((image, failure) -> audit(caller, request, effects, failure))
+                .thenCompose(peers::awaitEverywhere);
+    }
+
+    /** A change whose outcome is unknown is audited too, because it may be in force. */
+    private void audit(Caller caller, String request, List<String> effects, @Nullable Throwable failure) {
+        boolean refused = RequestException.find(failure)
+                .filter(known -> known.code().outcome() == ErrorCode.Outcome.DID_NOT_HAPPEN)
+                .isPresent();
+        if (!refused) {
+            effects.forEach(effect -> audit.changed(caller, request, failure == null ? effect : "possibly " + effect));
+        }
+    }
+}
