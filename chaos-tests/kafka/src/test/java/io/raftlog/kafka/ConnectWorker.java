@@ -9,6 +9,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /** The Connect worker of {@code docs/kafka.md}, with exactly-once support for sources. Only one can run at a time. */
@@ -19,7 +20,15 @@ final class ConnectWorker {
 
     /** Writes the worker's properties file into the folder, and returns its path for {@code ConnectDistributed}. */
     static String settings(String servers, Path folder) throws IOException {
+        return settings(servers, Map.of(), folder);
+    }
+
+    /** @param security the settings with which the worker and its connectors log in */
+    static String settings(String servers, Map<String, ?> security, Path folder) throws IOException {
         Map<String, String> settings = Page.settings("config.storage.topic");
+        for (String client : List.of("", "producer.", "consumer.", "admin.")) {
+            security.forEach((key, value) -> settings.put(client + key, value.toString()));
+        }
         settings.put("bootstrap.servers", servers);
         settings.put("listeners", LISTENER);
         settings.put("exactly.once.source.support", "enabled");

@@ -18,8 +18,12 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Creates Kafka's Java clients for a cluster. Tests use them to write an application's input and read its output. */
-record KafkaClients(String servers) {
+record KafkaClients(String servers, Map<String, ?> security) {
     static final Duration DEADLINE = Duration.ofSeconds(100);
+
+    KafkaClients(String servers) {
+        this(servers, Map.of());
+    }
 
     KafkaProducer<String, String> producer() {
         return producer(Map.of());
@@ -117,6 +121,7 @@ record KafkaClients(String servers) {
 
     Map<String, Object> with(Map<String, Object> settings) {
         Map<String, Object> all = new HashMap<>(settings);
+        all.putAll(security);
         all.put("bootstrap.servers", servers);
         return all;
     }

@@ -79,7 +79,7 @@ class MirrorMakerTest {
         }
     }
 
-    private static Map<String, String> settings(String from, String to) throws Exception {
+    static Map<String, String> settings(String from, String to) throws Exception {
         Map<String, String> settings = Page.settings("clusters");
         settings.put("old.bootstrap.servers", from);
         settings.put("new.bootstrap.servers", to);

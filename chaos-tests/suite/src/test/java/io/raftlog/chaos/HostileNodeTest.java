@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -72,13 +73,17 @@ class HostileNodeTest {
     private static @Nullable Node shared;
 
     private static final class Node {
-        final LocalCluster cluster = LocalCluster.create(folder.resolve("cluster-" + clusters++), LAYOUT);
+        final LocalCluster cluster;
 
         @Nullable
         Victim victim;
 
         int partitions = Victim.PARTITIONS;
         boolean reusable;
+
+        Node(LocalCluster.Layout layout) {
+            cluster = LocalCluster.create(folder.resolve("cluster-" + clusters++), layout);
+        }
 
         List<AbstractResponse> endure(Attack attack) throws IOException {
             reusable = false;
@@ -101,7 +106,7 @@ class HostileNodeTest {
     }
 
     private static Node node() {
-        shared = shared == null ? new Node() : shared;
+        shared = shared == null ? new Node(LAYOUT) : shared;
         return shared;
     }
 
@@ -329,6 +334,24 @@ class HostileNodeTest {
         } finally {
             cluster.end();
         }
+    }
+
+    @LongRunning("all attacks twice, with thousands of TLS handshakes")
+    @Test
+    void aSecuredNodeEnduresEveryAttackBeforeLoginAndFromAUserWithFewRights() throws IOException {
+        discardNode();
+        shared = new Node(LAYOUT.withSecure(true));
+
+        assertThat(errors(node().endure(Attack.DECOMPRESSION_BOMBS), ApiKeys.PRODUCE))
+                .containsExactly(Errors.NONE);
+        assertThat(errors(node().endure(Attack.TOPIC_FLOOD), ApiKeys.CREATE_TOPICS))
+                .containsExactly(Errors.TOPIC_AUTHORIZATION_FAILED);
+        for (Attack attack :
+                EnumSet.complementOf(EnumSet.of(Attack.DECOMPRESSION_BOMBS, Attack.TOPIC_FLOOD, Attack.STATE_FLOOD))) {
+            node().endure(attack);
+        }
+        // This attack comes last, because it fills the node.
+        node().endure(Attack.STATE_FLOOD);
     }
 
     /** Starves a node of CPU time: its process runs for only a quarter of the time. */

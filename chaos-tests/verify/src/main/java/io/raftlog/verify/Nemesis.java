@@ -1,6 +1,8 @@
 package io.raftlog.verify;
 
+import io.raftlog.fault.ClockJump;
 import io.raftlog.fault.Fault;
+import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.Testbed;
 import io.raftlog.history.HistoryRecorder;
 import java.time.Duration;
@@ -70,7 +72,7 @@ final class Nemesis {
     /** Injects and heals a planned fault. Returns whether both steps succeeded and the cluster has recovered. */
     private boolean perform(PlannedFault planned) throws InterruptedException {
         int node = target(planned);
-        Injection first = begin("", FaultFactory.of(planned.kind(), planned.seed(), node, testbed.nodes()));
+        Injection first = begin("", fault(planned.kind(), planned.seed(), node));
         List<Injection> all = new ArrayList<>(List.of(first));
         if (first.lasts()) {
             if (planned.overlap().isPresent()) {
@@ -91,7 +93,7 @@ final class Nemesis {
     private Injection overlap(Injection first, PlannedFault planned, Overlap overlap, int node)
             throws InterruptedException {
         sleep(overlap.after());
-        Injection second = begin("and ", FaultFactory.of(overlap.kind(), overlap.seed(), node, testbed.nodes()));
+        Injection second = begin("and ", fault(overlap.kind(), overlap.seed(), node));
         sleep(planned.hold().minus(overlap.after()));
         List<Injection> healing = overlap.endsLast(planned.kind()) ? List.of(first, second) : List.of(second, first);
         if (second.lasts()) {
@@ -146,5 +148,12 @@ final class Nemesis {
 
     private static void sleep(Duration duration) throws InterruptedException {
         Thread.sleep(Math.max(0, duration.toMillis()));
+    }
+
+    private Fault fault(FaultKind kind, long seed, int node) {
+        Fault fault = FaultFactory.of(kind, seed, node, testbed.nodes());
+        return fault instanceof ClockJump jump && testbed.cluster().keys().isPresent()
+                ? jump.withinCertificates()
+                : fault;
     }
 }

@@ -1,7 +1,9 @@
 package io.raftlog.junit;
 
+import io.raftlog.client.ClientConfig;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Injects faults into the cluster that a test runs on. Nodes are numbered from 1. All faults are healed after the test.
@@ -19,6 +21,18 @@ public interface ClusterControl {
 
     /** The value of {@code bootstrap.servers} for Kafka clients. */
     String kafkaServers();
+
+    /**
+     * The configuration of the injected clients. On a {@linkplain RaftlogCluster#secure secured} cluster it logs in as a
+     * superuser; {@link ClientConfig#withCredentials} makes it another user's.
+     */
+    ClientConfig clientConfig();
+
+    /** The settings of a Kafka client: {@code bootstrap.servers}, and on a secured cluster the login of a superuser. */
+    Map<String, Object> kafkaConfig();
+
+    /** The settings of a Kafka client that logs in to a secured cluster with a password. */
+    Map<String, Object> kafkaConfig(String user, String password);
 
     /** The numbers of all nodes, running or not. */
     List<Integer> nodes();

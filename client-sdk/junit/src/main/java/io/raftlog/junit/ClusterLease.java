@@ -20,9 +20,9 @@ final class ClusterLease {
         this.control = new TestControl(cluster);
     }
 
-    /** Leases a cluster with the given number of nodes, and waits until every node is ready. */
-    static ClusterLease begin(Clusters clusters, int nodes) {
-        SharedCluster cluster = clusters.of(nodes);
+    /** Leases a cluster of the given kind, and waits until every node is ready. */
+    static ClusterLease begin(Clusters clusters, Clusters.Kind kind) {
+        SharedCluster cluster = clusters.of(kind);
         try {
             cluster.heal();
             return new ClusterLease(clusters, cluster);
@@ -39,7 +39,7 @@ final class ClusterLease {
     RaftlogClient client() {
         RaftlogClient open = client;
         if (open == null) {
-            open = RaftlogClient.connect(cluster.bootstrapServers());
+            open = RaftlogClient.connect(cluster.clientConfig());
             client = open;
         }
         return open;

@@ -1,21 +1,28 @@
 package io.raftlog.junit;
 
 import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupListing;
+import io.raftlog.client.admin.Security;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.client.admin.UserListing;
 import io.raftlog.client.error.RaftlogException;
+import io.raftlog.model.Acl;
+import io.raftlog.model.Quota;
+import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Deletes every topic and every consumer group of a healthy cluster.
+ * Deletes every topic, consumer group, user, ACL and quota of a healthy cluster.
  *
  * <p>The list of topics comes from one node's copy of the metadata, which may lack a topic that was just created. The
  * deletion is therefore repeated until no node hosts a replica.
@@ -26,17 +33,36 @@ final class ClusterReset {
     private static final Set<ErrorCode> GONE = Set.of(ErrorCode.UNKNOWN_TOPIC, ErrorCode.UNKNOWN_GROUP);
 
     private final Admin admin;
+    private final boolean secure;
 
-    ClusterReset(Admin admin) {
+    ClusterReset(Admin admin, boolean secure) {
+        this.secure = secure;
         this.admin = admin;
     }
 
-    /** Deletes all groups and topics. Throws, with the reason, if something cannot be deleted. */
+    /** Deletes everything. Throws, with the reason, if something cannot be deleted. */
     void run() {
         // Delete the groups first. Retry for a short time, because a consumer that was just closed may still be a
         // member of its group.
         awaitEmpty(LEAVE_TIMEOUT, this::groups);
         awaitEmpty(DELETE_TIMEOUT, () -> groups().or(this::topics).or(this::replicas));
+        resetSecurity(admin.security());
+    }
+
+    private void resetSecurity(Security security) {
+        if (secure) {
+            Await.get(security.setMode(SecurityMode.ENFORCE, 0, ChangeMode.APPLY));
+        }
+        for (UserListing user : Await.get(security.listUsers())) {
+            Await.get(security.deleteUser(user.name(), ChangeMode.APPLY));
+        }
+        List<Acl> acls = Await.get(security.listAcls());
+        if (!acls.isEmpty()) {
+            Await.get(security.removeAcls(acls, ChangeMode.APPLY));
+        }
+        for (Quota quota : Await.get(security.listQuotas())) {
+            Await.get(security.alterQuota(quota.entity(), OptionalLong.of(0), OptionalLong.of(0), ChangeMode.APPLY));
+        }
     }
 
     private static void awaitEmpty(Duration timeout, Supplier<Optional<String>> check) {

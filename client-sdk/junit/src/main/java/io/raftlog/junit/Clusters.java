@@ -4,13 +4,21 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The clusters of this JVM's tests, by their number of nodes.
+ * The clusters of this JVM's tests, by their kind.
  *
  * <p>Thread-safe.
  */
 final class Clusters implements AutoCloseable {
-    private final Map<Integer, SharedCluster> running = new HashMap<>();
-    private final Map<Integer, RaftlogClusterException> failed = new HashMap<>();
+    /** What the tests that share a cluster agree on. */
+    record Kind(int nodes, boolean secure) {
+        @Override
+        public String toString() {
+            return nodes + (secure ? " and secure = true" : "");
+        }
+    }
+
+    private final Map<Kind, SharedCluster> running = new HashMap<>();
+    private final Map<Kind, RaftlogClusterException> failed = new HashMap<>();
     private final boolean persistent;
 
     private Clusters(boolean persistent) {
@@ -36,31 +44,31 @@ final class Clusters implements AutoCloseable {
     }
 
     /**
-     * Returns the cluster with this number of nodes, and starts it if necessary. After a failed start, later tests fail
+     * Returns the cluster of this kind, and starts it if necessary. After a failed start, later tests fail
      * at once instead of trying again.
      */
-    synchronized SharedCluster of(int nodes) {
-        RaftlogClusterException before = failed.get(nodes);
+    synchronized SharedCluster of(Kind kind) {
+        RaftlogClusterException before = failed.get(kind);
         if (before != null) {
             throw new RaftlogClusterException(
-                    "the cluster of " + nodes + " nodes could not be started for an earlier test", before);
+                    "the cluster of " + kind.nodes() + " nodes could not be started for an earlier test", before);
         }
-        if (persistent && !running.isEmpty() && !running.containsKey(nodes)) {
+        if (persistent && !running.isEmpty() && !running.containsKey(kind)) {
             throw new RaftlogClusterException("all tests with @RaftlogCluster(reset = false) share one cluster, and an"
                     + " earlier test started it with nodes = "
-                    + running.keySet().iterator().next() + ", not " + nodes
-                    + ": use the same number in all of them");
+                    + running.keySet().iterator().next() + ", not " + kind
+                    + ": use the same values in all of them");
         }
         try {
-            return running.computeIfAbsent(nodes, this::start);
+            return running.computeIfAbsent(kind, this::start);
         } catch (RaftlogClusterException e) {
-            failed.put(nodes, e);
+            failed.put(kind, e);
             throw e;
         }
     }
 
-    private SharedCluster start(int nodes) {
-        SharedCluster cluster = SharedCluster.start(nodes);
+    private SharedCluster start(Kind kind) {
+        SharedCluster cluster = SharedCluster.start(kind);
         if (persistent) {
             System.setProperty(RaftlogCluster.BOOTSTRAP_SERVERS, cluster.bootstrapServers());
             System.setProperty(RaftlogCluster.KAFKA_SERVERS, cluster.nodes().kafkaServers());

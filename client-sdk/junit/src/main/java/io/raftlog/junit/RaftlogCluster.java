@@ -16,7 +16,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * {@link ClusterControl} to inject faults.
  *
  * <p>The first test that needs the cluster starts it, which takes a few seconds. All tests of this JVM with the same
- * number of nodes share it, one at a time. Every test begins with all nodes ready, no topics and no consumer groups.
+ * {@link #nodes} and {@link #secure} share it, one at a time. Every test begins with all nodes ready, no topics and no consumer groups.
  * After each test, faults are healed and everything that the test created is deleted. If this cleanup fails, the test
  * fails, and the next test gets a new cluster. For an application that outlives a test, such as a cached Spring
  * context, see {@link #reset}.
@@ -42,6 +42,13 @@ public @interface RaftlogCluster {
     int nodes() default 3;
 
     /**
+     * Whether the cluster requires TLS, logins and permissions. Injected clients are superusers, and {@link
+     * ClusterControl#clientConfig} and {@link ClusterControl#kafkaConfig} give the settings for other clients. Users,
+     * ACLs and quotas are deleted together with topics and groups.
+     */
+    boolean secure() default false;
+
+    /**
      * Whether topics and consumer groups are deleted after each test. If false:
      *
      * <ul>
@@ -53,7 +60,7 @@ public @interface RaftlogCluster {
      *   <li>The cluster runs until the JVM has exited, so shutdown hooks can still use it.
      * </ul>
      *
-     * <p>All tests of a JVM with {@code reset = false} share one cluster, so they must agree on {@link #nodes}. Other
+     * <p>All tests of a JVM with {@code reset = false} share one cluster, so they must agree on {@link #nodes} and {@link #secure}. Other
      * tests never use that cluster.
      */
     boolean reset() default true;

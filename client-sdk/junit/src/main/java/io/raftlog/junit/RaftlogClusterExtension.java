@@ -98,7 +98,9 @@ final class RaftlogClusterExtension
         ExtensionContext.Store store = context.getStore(NAMESPACE);
         if (store.get(context.getUniqueId()) == null) {
             Clusters clusters = cluster.reset() ? resetting(context) : PERSISTENT;
-            store.put(context.getUniqueId(), ClusterLease.begin(clusters, cluster.nodes()));
+            store.put(
+                    context.getUniqueId(),
+                    ClusterLease.begin(clusters, new Clusters.Kind(cluster.nodes(), cluster.secure())));
         }
     }
 

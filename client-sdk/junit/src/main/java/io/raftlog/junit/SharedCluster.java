@@ -1,6 +1,9 @@
 package io.raftlog.junit;
 
+import io.raftlog.client.ClientConfig;
+import io.raftlog.client.Credentials;
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Tls;
 import io.raftlog.junit.nodes.NodeClasses;
 import io.raftlog.junit.nodes.TestNodes;
 import java.time.Duration;
@@ -26,9 +29,21 @@ final class SharedCluster implements AutoCloseable {
         this.observation = new Observation(client.admin());
     }
 
-    static SharedCluster start(int count) {
-        TestNodes nodes = translatingFailure(() -> NodeClasses.start(count));
-        return new SharedCluster(nodes, RaftlogClient.connect(nodes.bootstrapServers()));
+    static SharedCluster start(Clusters.Kind kind) {
+        TestNodes nodes = translatingFailure(() -> NodeClasses.start(kind.nodes(), kind.secure()));
+        return new SharedCluster(nodes, RaftlogClient.connect(clientConfig(nodes)));
+    }
+
+    private static ClientConfig clientConfig(TestNodes nodes) {
+        ClientConfig config = ClientConfig.of(nodes.bootstrapServers());
+        return nodes.caFile()
+                .map(ca -> config.withTls(Tls.trusting(ca))
+                        .withCredentials(Credentials.certificate(nodes.certificateFile(), nodes.certificateFile())))
+                .orElse(config);
+    }
+
+    ClientConfig clientConfig() {
+        return clientConfig(nodes);
     }
 
     String bootstrapServers() {
@@ -54,9 +69,9 @@ final class SharedCluster implements AutoCloseable {
         return observation.activeNodes().equals(nodes.numbers());
     }
 
-    /** Deletes all topics and groups, and waits until the nodes have removed all replicas. */
+    /** Deletes all topics, groups, users, ACLs and quotas, and waits until the nodes have removed all replicas. */
     void empty() {
-        new ClusterReset(client.admin()).run();
+        new ClusterReset(client.admin(), nodes.caFile().isPresent()).run();
     }
 
     @Override

@@ -1,8 +1,11 @@
 package io.raftlog.junit;
 
+import io.raftlog.client.ClientConfig;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -39,6 +42,30 @@ final class TestControl implements ClusterControl {
     @Override
     public String kafkaServers() {
         return cluster().nodes().kafkaServers();
+    }
+
+    @Override
+    public ClientConfig clientConfig() {
+        return cluster().clientConfig();
+    }
+
+    @Override
+    public Map<String, Object> kafkaConfig() {
+        return withServers(cluster().nodes().kafkaSecurity());
+    }
+
+    @Override
+    public Map<String, Object> kafkaConfig(String user, String password) {
+        if (cluster().nodes().caFile().isEmpty()) {
+            throw new RaftlogClusterException("this cluster has no logins: use @RaftlogCluster(secure = true)");
+        }
+        return withServers(cluster().nodes().kafkaSecurity(user, password));
+    }
+
+    private Map<String, Object> withServers(Map<String, String> security) {
+        Map<String, Object> config = new HashMap<>(security);
+        config.put("bootstrap.servers", kafkaServers());
+        return config;
     }
 
     @Override

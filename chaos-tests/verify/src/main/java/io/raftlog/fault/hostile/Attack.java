@@ -138,7 +138,9 @@ public enum Attack {
 
     private static final String FORGED_LINE = "2026-01-01T00:00:00.000Z ERROR [main] i.r.b.Node: forged line";
 
-    private static final String GROUP = "hostile";
+    /** The beginning of the ids of all groups that the attacks use. */
+    static final String GROUP = "hostile";
+
     private static final int MIB = 1 << 20;
     /**
      * The number of concurrent copies of an expensive request. It exceeds the number of request threads of a small

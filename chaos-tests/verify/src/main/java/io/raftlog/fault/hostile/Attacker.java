@@ -4,7 +4,6 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.raftlog.model.NodeAddress;
 import java.io.Closeable;
@@ -16,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
+import java.nio.channels.ByteChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +43,12 @@ final class Attacker implements Closeable {
      */
     private static final int SOURCE_ADDRESSES = 3;
 
+    /** The limit on the connections of one step with TLS, where each handshake takes milliseconds of CPU time. */
+    private static final int MAX_TLS_CONNECTIONS = 100;
+
     private final Target target;
+    private final Transport transport;
+    private final Bystander bystander;
     private final List<Connection> connections = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final List<Future<?>> calls = new ArrayList<>();
@@ -51,7 +56,7 @@ final class Attacker implements Closeable {
 
     private static final class Connection {
         final NodeAddress port;
-        final SocketChannel socket;
+        final ByteChannel socket;
         final ByteBuffer unsent;
         final ByteBuffer responseLength = ByteBuffer.allocate(Integer.BYTES);
 
@@ -60,23 +65,29 @@ final class Attacker implements Closeable {
 
         boolean awaitsResponse;
 
-        Connection(NodeAddress port, byte[] bytes, boolean awaitsResponse) throws IOException {
+        boolean closedByNode;
+
+        Connection(NodeAddress port, ByteChannel socket, byte[] bytes, boolean awaitsResponse) {
             this.port = port;
-            this.socket = SocketChannel.open();
+            this.socket = socket;
             this.unsent = ByteBuffer.wrap(bytes);
             this.awaitsResponse = awaitsResponse;
         }
 
         /** Writes and reads as much as possible without blocking. Returns whether any bytes were sent. */
         boolean advance() {
+            if (closedByNode) {
+                return false;
+            }
             try {
-                int sent = unsent.hasRemaining()
+                int sent = unsent.hasRemaining() || socket instanceof TlsChannel
                         ? socket.write(unsent.slice(unsent.position(), Math.min(unsent.remaining(), CHUNK_BYTES)))
                         : 0;
                 unsent.position(unsent.position() + sent);
                 awaitsResponse = awaitsResponse && !readResponse();
                 return sent > 0;
-            } catch (IOException closedByNode) {
+            } catch (IOException e) {
+                closedByNode = true;
                 unsent.position(unsent.limit());
                 awaitsResponse = false;
                 return false;
@@ -99,7 +110,9 @@ final class Attacker implements Closeable {
         }
     }
 
-    Attacker(Target target) {
+    Attacker(Target target, Transport transport, Bystander bystander) {
+        this.transport = transport;
+        this.bystander = bystander;
         this.target = target;
     }
 
@@ -118,39 +131,50 @@ final class Attacker implements Closeable {
 
     /** Starts a gRPC call on a new connection. The node must end the call, with any status. */
     <Q> void call(MethodDescriptor<Q, ?> method, Q message, CallOptions options) {
-        ManagedChannel channel = NettyChannelBuilder.forAddress(
-                        target.grpc().host(), target.grpc().port())
-                .usePlaintext()
-                .build();
+        ManagedChannel channel = transport.grpc(target.grpc()).build();
         channels.add(channel);
         calls.add(ClientCalls.futureUnaryCall(channel.newCall(method, options), message));
     }
 
     private void open(NodeAddress port, int count, byte[] bytes, boolean awaitsResponse) throws IOException {
-        var address = new InetSocketAddress(port.host(), port.port());
-        for (int i = 0; i < count && connections.size() < maxConnections; i++) {
-            var connection = new Connection(port, bytes, awaitsResponse);
+        int limit = transport.isEncrypted() ? Math.min(count, MAX_TLS_CONNECTIONS) : count;
+        for (int i = 0; i < limit && connections.size() < maxConnections; i++) {
+            var connection =
+                    new Connection(port, connect(port, i % SOURCE_ADDRESSES, awaitsResponse), bytes, awaitsResponse);
             connections.add(connection);
+            connection.advance();
+        }
+    }
+
+    /** Returns a non-blocking channel, which is closed if the node has refused the connection. */
+    private ByteChannel connect(NodeAddress port, int source, boolean reads) throws IOException {
+        var address = new InetSocketAddress(port.host(), port.port());
+        SocketChannel socket = SocketChannel.open();
+        try {
             // Close with a TCP reset to avoid TIME_WAIT. Thousands of sockets in that state would exhaust the ephemeral
             // ports.
-            connection.socket.setOption(StandardSocketOptions.SO_LINGER, 0);
-            if (!awaitsResponse) {
+            socket.setOption(StandardSocketOptions.SO_LINGER, 0);
+            if (!reads) {
                 // Keep the receive buffer small, so that unread responses pile up in the node and not in the attacker's
                 // socket.
-                connection.socket.setOption(StandardSocketOptions.SO_RCVBUF, UNREAD_BUFFER_BYTES);
+                socket.setOption(StandardSocketOptions.SO_RCVBUF, UNREAD_BUFFER_BYTES);
             }
             if (address.getAddress().isLoopbackAddress()) {
-                bind(connection.socket, i % SOURCE_ADDRESSES);
+                bind(socket, source);
             }
             try {
-                connection.socket.socket().connect(address, (int) Victim.TIMEOUT.toMillis());
-                connection.socket.configureBlocking(false);
+                socket.socket().connect(address, (int) Victim.TIMEOUT.toMillis());
             } catch (SocketException refused) {
                 // The node is allowed to refuse an attacker's connection. Bystander checks that well-behaved clients
                 // are still served.
-                connection.socket.close();
+                socket.close();
+                return socket;
             }
-            connection.advance();
+            socket.configureBlocking(false);
+            return transport.over(socket, port, port.equals(target.grpc()));
+        } catch (IOException e) {
+            socket.close();
+            throw e;
         }
     }
 
@@ -187,7 +211,7 @@ final class Attacker implements Closeable {
      */
     void awaitResponses() throws IOException {
         flush();
-        new Bystander(target).call();
+        bystander.call();
         long progressNanos = System.nanoTime();
         for (long before = unanswered(); before > 0; ) {
             boolean sent = advance();

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.BrokerGrpc;
@@ -31,11 +30,25 @@ import org.apache.kafka.common.requests.ProduceResponse;
  *
  * <p>Immutable.
  */
-public record Bystander(Target target) {
+public final class Bystander {
     private static final int TIMEOUT_MS = (int) Victim.TIMEOUT.toMillis();
     private static final Duration BACKOFF = Duration.ofMillis(10);
     private static final byte[] VALUE = "bystander".getBytes(US_ASCII);
     private static final String HTTP_OK = "HTTP/1.1 200";
+
+    private final Target target;
+    private final Transport transport;
+
+    /** Creates a client of a node without security. */
+    public Bystander(Target target) {
+        this(target, Transport.PLAIN);
+    }
+
+    /** @param transport for the Kafka and gRPC ports; the other two answer a plain caller in any mode */
+    Bystander(Target target, Transport transport) {
+        this.target = target;
+        this.transport = transport;
+    }
 
     /**
      * Writes a record on the Kafka port, reads it on the gRPC port, checks liveness on the HTTP port, and exchanges
@@ -50,7 +63,7 @@ public record Bystander(Target target) {
             port = "HTTP";
             checkLiveness();
             port = "Raft";
-            exchange(target.raft(), RaftFrames.open(target.clusterId(), RaftFrames.UNKNOWN_NODE));
+            exchange(target.raft(), Transport.PLAIN, RaftFrames.open(target.clusterId(), RaftFrames.UNKNOWN_NODE));
         } catch (IOException | StatusRuntimeException e) {
             throw new IOException("another client was not served on the " + port + " port: " + e, e);
         }
@@ -76,7 +89,7 @@ public record Bystander(Target target) {
     public long produce() throws IOException {
         var batch = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(System.currentTimeMillis(), VALUE));
         byte[] request = KafkaFrames.produce(target.topic(), target.partition(), batch);
-        var response = (ProduceResponse) KafkaFrames.response(request, exchange(target.kafka(), request));
+        var response = (ProduceResponse) KafkaFrames.response(request, exchange(target.kafka(), transport, request));
         var partition = response.data()
                 .responses()
                 .iterator()
@@ -90,9 +103,11 @@ public record Bystander(Target target) {
     }
 
     /** Sends a request, and returns the response without its length prefix. */
-    private static ByteBuffer exchange(NodeAddress port, byte[] request) throws IOException {
-        try (Socket socket = send(port, request)) {
-            var in = new DataInputStream(socket.getInputStream());
+    private static ByteBuffer exchange(NodeAddress port, Transport transport, byte[] request) throws IOException {
+        try (Socket socket = connect(port)) {
+            Socket stream = transport.over(socket, port);
+            stream.getOutputStream().write(request);
+            var in = new DataInputStream(stream.getInputStream());
             byte[] response = new byte[in.readInt()];
             in.readFully(response);
             return ByteBuffer.wrap(response);
@@ -111,11 +126,7 @@ public record Bystander(Target target) {
                         .setOffset(offset)
                         .setMaxBytes(1))
                 .build();
-        ManagedChannel channel = NettyChannelBuilder.forAddress(
-                        target.grpc().host(), target.grpc().port())
-                .usePlaintext()
-                .disableRetry()
-                .build();
+        ManagedChannel channel = transport.grpc(target.grpc()).disableRetry().build();
         try {
             FetchedPartition fetched = BrokerGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
@@ -131,7 +142,8 @@ public record Bystander(Target target) {
     }
 
     private void checkLiveness() throws IOException {
-        try (Socket socket = send(target.http(), "GET /health/live HTTP/1.1\r\nHost: h\r\n\r\n".getBytes(US_ASCII))) {
+        try (Socket socket = connect(target.http())) {
+            socket.getOutputStream().write("GET /health/live HTTP/1.1\r\nHost: h\r\n\r\n".getBytes(US_ASCII));
             String status = new String(socket.getInputStream().readNBytes(HTTP_OK.length()), US_ASCII);
             if (!status.equals(HTTP_OK)) {
                 throw new IOException("the response begins with \"" + status + "\"");
@@ -139,13 +151,12 @@ public record Bystander(Target target) {
         }
     }
 
-    private static Socket send(NodeAddress address, byte[] request) throws IOException {
+    private static Socket connect(NodeAddress address) throws IOException {
         var socket = new Socket();
         try {
             socket.connect(new InetSocketAddress(address.host(), address.port()), TIMEOUT_MS);
             socket.setSoTimeout(TIMEOUT_MS);
             socket.setSoLinger(true, 0);
-            socket.getOutputStream().write(request);
             return socket;
         } catch (IOException e) {
             socket.close();

@@ -34,6 +34,7 @@ import java.util.function.Consumer;
  */
 record TestbedFactory(
         int nodes,
+        boolean secure,
         Set<FaultKind> kinds,
         Optional<Path> upgradeFrom,
         Map<String, String> config,
@@ -72,6 +73,7 @@ record TestbedFactory(
                     directory.resolve("cluster"),
                     LocalCluster.Layout.DEFAULT
                             .withNodes(nodes)
+                            .withSecure(secure)
                             .withFirstPort(firstPort)
                             .withConfig(nodeConfig())
                             .withLocations(cables.locations()));

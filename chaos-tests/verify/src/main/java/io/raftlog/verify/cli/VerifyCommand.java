@@ -17,6 +17,7 @@ import io.raftlog.verify.Verification;
 import io.raftlog.verify.VerifyPlan;
 import io.raftlog.verify.VerifyResult;
 import io.raftlog.verify.WorkloadPlan;
+import io.raftlog.verify.WorkloadUser;
 import io.raftlog.verify.kafka.KafkaLibrary;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -92,6 +93,12 @@ public final class VerifyCommand extends Subcommand {
                             + " Default: " + DEFAULT_FAULTS + ".")
     @Nullable
     String faults;
+
+    @Option(
+            names = "--secure",
+            description = "Start the nodes with TLS, logins and permissions. The clients log in with a password, and"
+                    + " hostile callers attack both without a login and as a user with few rights.")
+    boolean secure;
 
     @Option(
             names = "--upgrade-from",
@@ -174,11 +181,12 @@ public final class VerifyCommand extends Subcommand {
                 .toList();
         Set<FaultKind> kinds = upgradeFrom == null ? kinds(labels) : Set.of(FaultKind.ROLLING);
         boolean churn = labels.contains(ALL) || labels.contains(CHURN);
-        say("starting " + nodes() + " nodes · seed " + runSeed + " · faults "
+        say("starting " + nodes() + (secure ? " secured" : "") + " nodes · seed " + runSeed + " · faults "
                 + Stream.concat(kinds.stream().map(FaultKind::label), churn ? Stream.of(CHURN) : Stream.empty())
                         .collect(Collectors.joining(",")));
         TestbedFactory factory = new TestbedFactory(
                 nodes(),
+                secure,
                 kinds,
                 Optional.ofNullable(upgradeFrom).map(this::resolved),
                 client == WorkloadClient.KAFKA ? SHORT_INTERVALS : Map.of(),
@@ -193,10 +201,11 @@ public final class VerifyCommand extends Subcommand {
                     ? VerifyPlan.random(workload, nodes(), duration, kinds, folder, commandLine(runSeed))
                     : VerifyPlan.upgrade(workload, duration, folder, commandLine(runSeed));
             LocalCluster cluster = testbed.get().cluster();
-            ClientLibrary kafka = new KafkaLibrary(cluster.kafkaServers(), groupProtocol(runSeed));
+            WorkloadUser user = WorkloadUser.create(cluster);
+            ClientLibrary kafka = new KafkaLibrary(cluster.kafkaServers(), groupProtocol(runSeed), user.kafkaConfig());
             ClientLibrary clients = client == WorkloadClient.KAFKA
                     ? kafka
-                    : new RaftlogLibrary(cluster.clientConfig(), kafka.transactionalSenders());
+                    : new RaftlogLibrary(user.clientConfig(), kafka.transactionalSenders());
             VerifyResult result = Verification.run(testbed.get(), clients, plan, progress());
             passed = result.passed();
             return result;
@@ -215,6 +224,9 @@ public final class VerifyCommand extends Subcommand {
         }
         if (nodes != null) {
             throw localClusterOnly("--nodes");
+        }
+        if (secure) {
+            throw localClusterOnly("--secure");
         }
         ClientLibrary clients = client == WorkloadClient.KAFKA
                 ? new KafkaLibrary(bootstrapServers(), groupProtocol(runSeed))
@@ -297,6 +309,7 @@ public final class VerifyCommand extends Subcommand {
     private String commandLine(long runSeed) {
         return "raftlog verify --duration " + duration.toMillis() + "ms --seed " + runSeed
                 + (nodes == null ? "" : " --nodes " + nodes)
+                + (secure ? " --secure" : "")
                 + (faults == null ? "" : " --faults " + faults)
                 + (client == WorkloadClient.RAFTLOG ? "" : " --client kafka")
                 + (upgradeFrom == null ? "" : " --upgrade-from " + upgradeFrom)

@@ -51,8 +51,10 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  *
  * @param servers the bootstrap servers, as a comma-separated list of HOST:PORT
  * @param groupProtocol {@code classic}, or {@code consumer} (KIP-848)
+ * @param security the settings for TLS and the login
  */
-public record KafkaLibrary(String servers, String groupProtocol) implements ClientLibrary {
+public record KafkaLibrary(String servers, String groupProtocol, Map<String, String> security)
+        implements ClientLibrary {
     private static final int REQUEST_TIMEOUT_SECONDS = 60;
 
     /** The default request timeout of Kafka's client. */
@@ -62,6 +64,17 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
     private static final int SESSION_TIMEOUT_MS = 10_000;
 
     private static final int READER_TIMEOUT_MS = 20_000;
+
+    /** Creates the library for a cluster without security. */
+    public KafkaLibrary(String servers, String groupProtocol) {
+        this(servers, groupProtocol, Map.of());
+    }
+
+    /** Omits the security settings, which may contain a password. */
+    @Override
+    public String toString() {
+        return "Kafka's client for " + servers;
+    }
 
     @Override
     public RecordSender sender(Duration deliveryTimeout, Duration maxBlock) {
@@ -255,8 +268,8 @@ public record KafkaLibrary(String servers, String groupProtocol) implements Clie
         }
     }
 
-    private Map<String, Object> baseConfig() {
-        Map<String, Object> config = new HashMap<>();
+    Map<String, Object> baseConfig() {
+        Map<String, Object> config = new HashMap<>(security);
         config.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, servers);
         return config;
     }

@@ -129,7 +129,7 @@ final class PipelineWorkload extends TopicWorkload {
         List<Request> sent = new ArrayList<>();
         int responses = 0;
         int acknowledged = 0;
-        try (ProduceConnection connection = new ProduceConnection()) {
+        try (ProduceConnection connection = new ProduceConnection(library.baseConfig())) {
             connection.connect(leader);
             send(connection, requests, sent);
             for (; responses < sent.size(); responses++) {

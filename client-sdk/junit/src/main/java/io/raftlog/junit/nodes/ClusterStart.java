@@ -24,10 +24,10 @@ record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup
     private static final Path MEMORY = Path.of("/proc/meminfo");
 
     /** Starts a cluster and waits until every node is ready. */
-    static ClusterStart of(int nodes) {
+    static ClusterStart of(int nodes, boolean secure) {
         requireMemory(nodes, availableBytes());
         try {
-            return AnyPorts.start(firstPort -> inNewFolder(nodes, firstPort));
+            return AnyPorts.start(firstPort -> inNewFolder(nodes, secure, firstPort));
         } catch (LocalClusterException e) {
             throw LocalTestNodes.failure("the cluster of " + nodes + " nodes does not start", e);
         } catch (IOException | IllegalArgumentException e) {
@@ -35,9 +35,9 @@ record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup
         }
     }
 
-    private static ClusterStart inNewFolder(int nodes, int firstPort) throws IOException {
+    private static ClusterStart inNewFolder(int nodes, boolean secure, int firstPort) throws IOException {
         LocalCluster.Layout layout =
-                LocalCluster.Layout.DEFAULT.withNodes(nodes).withFirstPort(firstPort);
+                LocalCluster.Layout.DEFAULT.withNodes(nodes).withSecure(secure).withFirstPort(firstPort);
         LocalCluster cluster = LocalCluster.create(Files.createTempDirectory("raftlog-junit-"), layout);
         ClusterCleanup cleanup = ClusterCleanup.over(cluster.root());
         ClusterStart start =

@@ -2,12 +2,15 @@ package io.raftlog.junit.nodes;
 
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
+import io.raftlog.tools.cluster.LocalKeys;
 import io.raftlog.tools.proxy.Direction;
 import io.raftlog.tools.proxy.LinkCondition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** The implementation of {@link TestNodes} that runs nodes as local processes. */
@@ -18,8 +21,8 @@ public final class LocalTestNodes implements TestNodes {
     private final LocalCluster local;
 
     /** Starts the nodes and waits until all are ready. */
-    public LocalTestNodes(int nodes) {
-        this.start = ClusterStart.of(nodes);
+    public LocalTestNodes(int nodes, boolean secure) {
+        this.start = ClusterStart.of(nodes, secure);
         this.local = start.cluster();
     }
 
@@ -47,6 +50,26 @@ public final class LocalTestNodes implements TestNodes {
     @Override
     public String kafkaServers() {
         return local.kafkaServers();
+    }
+
+    @Override
+    public Optional<Path> caFile() {
+        return local.keys().map(LocalKeys::caFile);
+    }
+
+    @Override
+    public Path certificateFile() {
+        return local.keys().orElseThrow().certificateFile();
+    }
+
+    @Override
+    public Map<String, String> kafkaSecurity() {
+        return local.keys().map(LocalKeys::kafkaConfig).orElse(Map.of());
+    }
+
+    @Override
+    public Map<String, String> kafkaSecurity(String user, String password) {
+        return local.keys().orElseThrow().kafkaConfig(user, password);
     }
 
     @Override

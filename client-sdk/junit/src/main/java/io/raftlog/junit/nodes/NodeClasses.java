@@ -16,12 +16,12 @@ public final class NodeClasses {
      * Starts a cluster with the classes of the artifact {@code raftlog-node}. If that artifact is missing, the classes
      * on the current class path are used.
      */
-    public static TestNodes start(int nodes) {
+    public static TestNodes start(int nodes, boolean secure) {
         Optional<Path> jar = Distribution.unpacked();
-        return jar.isEmpty() ? new LocalTestNodes(nodes) : start(nodes, jar.get());
+        return jar.isEmpty() ? new LocalTestNodes(nodes, secure) : start(nodes, secure, jar.get());
     }
 
-    private static TestNodes start(int nodes, Path jar) {
+    private static TestNodes start(int nodes, boolean secure, Path jar) {
         Thread thread = Thread.currentThread();
         ClassLoader before = thread.getContextClassLoader();
         try {
@@ -32,8 +32,8 @@ public final class NodeClasses {
             });
             thread.setContextClassLoader(own);
             return (TestNodes) own.loadClass(LocalTestNodes.class.getName())
-                    .getConstructor(int.class)
-                    .newInstance(nodes);
+                    .getConstructor(int.class, boolean.class)
+                    .newInstance(nodes, secure);
         } catch (InvocationTargetException e) {
             throw e.getCause() instanceof RuntimeException failure
                     ? failure

@@ -2,6 +2,8 @@ package io.raftlog.junit.nodes;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,18 @@ public interface TestNodes extends AutoCloseable {
     String bootstrapServers();
 
     String kafkaServers();
+
+    /** The CA that clients must trust; empty if the cluster is not secured. */
+    Optional<Path> caFile();
+
+    /** The key and the certificate of a superuser of a secured cluster. */
+    Path certificateFile();
+
+    /** The settings with which Kafka's clients log in as that superuser; empty if the cluster is not secured. */
+    Map<String, String> kafkaSecurity();
+
+    /** The settings with which Kafka's clients log in to a secured cluster with a password. */
+    Map<String, String> kafkaSecurity(String user, String password);
 
     /** The numbers of all nodes, running or not. */
     List<Integer> numbers();
