@@ -1,7 +1,9 @@
 package io.raftlog.broker;
 
-import io.raftlog.broker.access.Audit;
-import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.AclAuthorizer;
+import io.raftlog.broker.access.AuditFile;
+import io.raftlog.broker.access.AuditLog;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.config.NodeConfig;
@@ -19,9 +21,11 @@ import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.raft.PeerPort;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The objects that all layers of a node share.
@@ -46,8 +50,8 @@ record NodeContext(
         NodeSecurity security,
         CompletableFuture<PeerPort> peerPort,
         Optional<Monitoring> monitoring,
-        Authorizer authorizer,
-        Audit audit,
+        AclAuthorizer authorizer,
+        AuditLog audit,
         Resources resources) {
     static NodeContext create(NodeConfig config, Resources resources) throws NodeStartException {
         NodeSecurity security = NodeSecurity.load(config, InstantSource.system());
@@ -66,6 +70,11 @@ record NodeContext(
         if (security.hasKeys()) {
             resources.add(tasks.create("keys", security::refresh)).wake();
         }
+        AuditLog audit = resources.add(
+                new AuditLog(config.nodeId(), InstantSource.system(), new AuditFile(config.dataDirectory())));
+        audit.onPending(resources.add(tasks.create("audit", audit::write))::wake);
+        var authorizer =
+                new AclAuthorizer(images::latest, security::mode, superusers(config), audit, InstantSource.system());
         return new NodeContext(
                 config,
                 images,
@@ -77,9 +86,15 @@ record NodeContext(
                 security,
                 new CompletableFuture<>(),
                 monitoring,
-                Authorizer.ALLOW_ALL,
-                Audit.NONE,
+                authorizer,
+                audit,
                 resources);
+    }
+
+    private static Set<String> superusers(NodeConfig config) {
+        return config.superusers().stream()
+                .map(name -> name.startsWith(Caller.USER_PREFIX) ? name : Caller.USER_PREFIX + name)
+                .collect(Collectors.toSet());
     }
 
     /** Exports the usage of a heap share as a metric. {@code usedBytes} must be thread-safe, and must not block. */

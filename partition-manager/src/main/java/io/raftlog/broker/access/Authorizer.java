@@ -2,6 +2,8 @@ package io.raftlog.broker.access;
 
 import io.raftlog.broker.access.Permission.Operation;
 import io.raftlog.broker.access.Permission.Resource;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.Set;
@@ -27,7 +29,20 @@ public interface Authorizer {
      * @param request the request's name, for the audit log
      */
     default Denials check(Caller caller, String request, Collection<Permission> permissions) {
-        return Denials.among(permissions, needed -> allows(caller, needed), denied -> Denials.refusal(caller, denied));
+        return Denials.among(permissions, needed -> allows(caller, needed), denied -> refusal(caller, denied));
+    }
+
+    /** Returns false if {@link #allows} is certain to show this caller everything, so that a filter can be skipped. */
+    default boolean restricts(Caller caller) {
+        return true;
+    }
+
+    /**
+     * Returns what the caller lacks and how to grant it. The code is {@code NOT_AUTHORIZED}, except for a topic id that
+     * this node does not know, because no ACL can be found for it.
+     */
+    default Refusal refusal(Caller caller, Permission denied) {
+        return Refusal.of(ErrorCode.NOT_AUTHORIZED, caller.principal() + " lacks " + denied);
     }
 
     /** Whether no ACL applies to the caller. */

@@ -1,6 +1,5 @@
 package io.raftlog.broker.access;
 
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.Collection;
 import java.util.Collections;
@@ -40,10 +39,6 @@ public final class Denials {
         return denied == null ? NONE : new Denials(Collections.unmodifiableSet(denied), refusals);
     }
 
-    static Refusal refusal(Caller caller, Permission denied) {
-        return Refusal.of(ErrorCode.NOT_AUTHORIZED, caller.principal() + " lacks " + denied);
-    }
-
     public boolean isEmpty() {
         return permissions.isEmpty();
     }
@@ -57,10 +52,7 @@ public final class Denials {
         return permissions;
     }
 
-    /**
-     * Returns what is missing and how to grant it. The code is {@code NOT_AUTHORIZED}, except for a topic id that this
-     * node does not know: no ACL can be found for it.
-     */
+    /** See {@link Authorizer#refusal}. */
     public Refusal refusal(Permission denied) {
         return refusals.apply(denied);
     }

@@ -1,5 +1,7 @@
 package io.raftlog.broker.api;
 
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.Denials;
@@ -59,10 +61,12 @@ public final class Api {
 
     private <Q, R> CompletableFuture<R> start(Endpoint<Q, R> endpoint, Caller caller, Q request) {
         try {
-            Denials denials = authorizer.check(caller, endpoint.name(), endpoint.permissions(request));
+            Denials denials = endpoint.precedesLogin()
+                    ? Denials.NONE
+                    : authorizer.check(caller, endpoint.name(), endpoint.permissions(request));
             // A node that is not ready may have old ACLs. Clients give up on a denial, so it tells them to retry.
             Optional<Refusal> notReady =
-                    endpoint.requiresReadyNode() || !denials.isEmpty() ? gate.refusal() : Optional.empty();
+                    endpoint.requiresReadyNode() || !denials.isEmpty() ? notReady(caller) : Optional.empty();
             if (notReady.isPresent()) {
                 return endpoint.refuse(request, notReady.get());
             }
@@ -82,7 +86,24 @@ public final class Api {
      */
     public Optional<Refusal> admit(Caller caller, String action, Permission permission) {
         Denials denials = authorizer.check(caller, action, List.of(permission));
-        return gate.refusal().or(() -> denials.isEmpty() ? Optional.empty() : Optional.of(denials.first()));
+        return notReady(caller).or(() -> denials.isEmpty() ? Optional.empty() : Optional.of(denials.first()));
+    }
+
+    /** The reason can be a notice, which is free text with names. */
+    private Optional<Refusal> notReady(Caller caller) {
+        return gate.refusal()
+                .map(refusal -> authorizer.allows(caller, DESCRIBE.cluster())
+                                && view(caller).showsAllNames()
+                        ? refusal
+                        : new Refusal(
+                                refusal.code(),
+                                "the node is starting or stopping",
+                                "try again shortly, or use another node"));
+    }
+
+    /** Returns what the caller may see, for filtering a response. */
+    public CallerView view(Caller caller) {
+        return new CallerView(authorizer, caller);
     }
 
     /** For filtering a response. A request's own permissions belong in {@link Endpoint#permissions}. */

@@ -24,6 +24,11 @@ public interface Endpoint<Q, R> {
     /** Returns the permissions that the caller needs for this request. */
     List<Permission> permissions(Q request);
 
+    /** Whether clients send this request before they log in. Its caller then says nothing about who the client is. */
+    default boolean precedesLogin() {
+        return false;
+    }
+
     /** Whether requests are refused while the node starts or stops. */
     boolean requiresReadyNode();
 

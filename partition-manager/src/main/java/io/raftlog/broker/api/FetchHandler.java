@@ -148,7 +148,8 @@ public final class FetchHandler {
                         request.minBytes(),
                         request.maxBytes(),
                         request.targets(),
-                        Isolation.READ_COMMITTED),
+                        Isolation.READ_COMMITTED,
+                        request.reader()),
                 new FetchRound.Order(first, false),
                 found -> readAll(found, first, lease));
     }
@@ -202,7 +203,8 @@ public final class FetchHandler {
                 Math.min(request.minBytes(), Math.min(responseBytes, MAX_MIN_BYTES)),
                 responseBytes,
                 request.targets(),
-                request.isolation());
+                request.isolation(),
+                request.reader());
         CompletableFuture<FetchReply<B>> reply =
                 new PendingFetch<>(bounded, order, routing, delivery, executor).start(timer);
         // Return the original future, not a dependent one, because the caller's cancellation must reach the pending

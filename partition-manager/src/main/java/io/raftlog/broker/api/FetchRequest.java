@@ -12,8 +12,15 @@ import java.util.List;
  *
  * @param maxWait how long to wait for {@code minBytes}
  * @param maxBytes the size limit of the response; exceeded if the first batch alone is larger
+ * @param reader is asked before each read, so a fetch that waits gets no records after its ACL is deleted
  */
-public record FetchRequest(Duration maxWait, int minBytes, int maxBytes, List<Target> targets, Isolation isolation) {
+public record FetchRequest(
+        Duration maxWait, int minBytes, int maxBytes, List<Target> targets, Isolation isolation, CallerView reader) {
+    /** A request whose sender checks the permissions itself. */
+    public FetchRequest(Duration maxWait, int minBytes, int maxBytes, List<Target> targets, Isolation isolation) {
+        this(maxWait, minBytes, maxBytes, targets, isolation, CallerView.UNRESTRICTED);
+    }
+
     /** A request with {@code READ_UNCOMMITTED}. */
     public FetchRequest(Duration maxWait, int minBytes, int maxBytes, List<Target> targets) {
         this(maxWait, minBytes, maxBytes, targets, Isolation.READ_UNCOMMITTED);

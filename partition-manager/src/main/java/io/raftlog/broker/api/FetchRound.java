@@ -1,6 +1,9 @@
 package io.raftlog.broker.api;
 
+import static io.raftlog.broker.access.Permission.Operation.READ;
+
 import io.raftlog.broker.api.FetchReply.Fetched;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.partition.FetchResult;
@@ -12,10 +15,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -63,14 +69,22 @@ final class FetchRound {
 
     void run() {
         int count = request.targets().size();
+        Map<UUID, Optional<Refusal>> denials = new HashMap<>();
+        boolean restricted = request.reader().isRestricted();
         for (int i = 0; i < count; i++) {
             int index = (order.first() + i) % count;
             FetchRequest.Target target = request.targets().get(index);
+            Optional<Refusal> denial = restricted
+                    ? denials.computeIfAbsent(
+                            target.partition().topicId(), id -> request.reader().refusal(READ.topic(id)))
+                    : Optional.empty();
             results.put(
                     index,
-                    routing.find(target.partition())
-                            .map(partition -> find(partition, target))
-                            .orElseGet(() -> noReplica(target)));
+                    denial.isPresent()
+                            ? denied(target, denial.get())
+                            : routing.find(target.partition())
+                                    .map(partition -> find(partition, target))
+                                    .orElseGet(() -> noReplica(target)));
         }
     }
 
@@ -211,6 +225,12 @@ final class FetchRound {
                 Optional.of(routing.failure(target.partition(), refusal)),
                 error.highWatermark(),
                 error.logStartOffset());
+    }
+
+    private CompletableFuture<Fetched<StoredBatches>> denied(FetchRequest.Target target, Refusal denial) {
+        refused = true;
+        return CompletableFuture.completedFuture(
+                Fetched.withoutRecords(target.partition(), Optional.of(new RequestException(denial)), 0, 0));
     }
 
     private CompletableFuture<Fetched<StoredBatches>> noReplica(FetchRequest.Target target) {

@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -60,6 +61,8 @@ public final class GroupHandler {
     public static final int MAX_GROUPS_IN_FLIGHT = 500;
 
     private static final int MAX_WAIT_MS = 30_000;
+    /** The client polls again after this time, and so a deleted ACL takes effect. */
+    private static final int MAX_RESTRICTED_WAIT_MS = 4_000;
 
     /**
      * The floor of the limit on how many partitions and members one lag request may cover. The limit is the larger of
@@ -154,9 +157,10 @@ public final class GroupHandler {
     }
 
     public CompletableFuture<AwaitAssignmentChangeResponse> awaitAssignmentChange(
-            AwaitAssignmentChangeRequest request) {
+            AwaitAssignmentChangeRequest request, CallerView view) {
         UUID memberId = Protos.uuid("member_id", request.getMemberId());
-        Duration timeout = Duration.ofMillis(Math.max(0, Math.min(MAX_WAIT_MS, request.getMaxWaitMs())));
+        int maxWaitMs = view.isRestricted() ? MAX_RESTRICTED_WAIT_MS : MAX_WAIT_MS;
+        Duration timeout = Duration.ofMillis(Math.max(0, Math.min(maxWaitMs, request.getMaxWaitMs())));
         return atCoordinator(
                         request.getGroupId(),
                         () -> coordinator.awaitAssignmentChange(request.getGroupId(), memberId, timeout))
@@ -165,20 +169,22 @@ public final class GroupHandler {
                         .build());
     }
 
-    public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request) {
-        return atCoordinator(request.getGroupId(), () -> offsets.commit(request));
+    public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallerView view) {
+        return atCoordinator(request.getGroupId(), () -> offsets.commit(request, view));
     }
 
     public CompletableFuture<FetchOffsetsResponse> fetchOffsets(FetchOffsetsRequest request) {
         return atCoordinator(request.getGroupId(), () -> offsets.fetch(request));
     }
 
-    public CompletableFuture<ResetOffsetsResponse> resetOffsets(ResetOffsetsRequest request) {
-        return atCoordinator(request.getGroupId(), () -> resets.reset(request));
+    /** @param authorize throws {@link RequestException} unless the caller may move the offsets of a topic */
+    public CompletableFuture<ResetOffsetsResponse> resetOffsets(ResetOffsetsRequest request, Consumer<UUID> authorize) {
+        return atCoordinator(request.getGroupId(), () -> resets.reset(request, authorize));
     }
 
-    public CompletableFuture<UndoResetResponse> undoReset(UndoResetRequest request) {
-        return atCoordinator(request.getGroupId(), () -> resets.undo(request));
+    /** @param authorize as for {@link #resetOffsets} */
+    public CompletableFuture<UndoResetResponse> undoReset(UndoResetRequest request, Consumer<UUID> authorize) {
+        return atCoordinator(request.getGroupId(), () -> resets.undo(request, authorize));
     }
 
     public CompletableFuture<ListGroupsResponse> list() {
@@ -196,20 +202,26 @@ public final class GroupHandler {
                         .build());
     }
 
-    public CompletableFuture<GetGroupLagResponse> lag(GetGroupLagRequest request) {
-        return mapLags(request, CompletableFuture::completedFuture)
+    public CompletableFuture<GetGroupLagResponse> lag(GetGroupLagRequest request, CallerView view) {
+        return mapLags(request, view, lag -> CompletableFuture.completedFuture(view.filter(lag)))
                 .thenApply(all ->
                         GetGroupLagResponse.newBuilder().addAllGroups(all).build());
     }
 
-    /** Like {@link #lag}, but applies {@code mapper} to each group's lag and keeps only the results. */
+    /** Like {@link #lag} without a filter, but applies {@code mapper} to each group's lag and keeps only the results. */
     public <T> CompletableFuture<List<T>> mapLags(
             GetGroupLagRequest request, Function<GroupLag, CompletableFuture<T>> mapper) {
+        return mapLags(request, CallerView.UNRESTRICTED, mapper);
+    }
+
+    private <T> CompletableFuture<List<T>> mapLags(
+            GetGroupLagRequest request, CallerView view, Function<GroupLag, CompletableFuture<T>> mapper) {
         CompletableFuture<List<String>> groupIds = request.getGroupIdsCount() > 0
                 ? CompletableFuture.completedFuture(
                         request.getGroupIdsList().stream().distinct().toList())
                 : list().thenApply(all -> all.getGroupsList().stream()
                         .map(ListedGroup::getGroupId)
+                        .filter(view::showsGroup)
                         .toList());
         var rows = new GroupLagHandler.RowLimit(
                 Math.max(MIN_LAG_ROWS, settings.limits().offsets()));

@@ -157,21 +157,25 @@ record GroupLagHandler(
     }
 
     private GroupLag total(GroupInfo group, List<PartitionLag> partitions) {
+        GroupLag.Builder lag = totals(partitions).setGroupId(group.getGroupId()).setState(group.getState());
+        if (lag.getRecords() != UNKNOWN) {
+            long processed =
+                    partitions.stream().mapToLong(PartitionLag::getEndOffset).sum() - lag.getRecords();
+            lag.setCaughtUpInMs(estimator.estimateMs(group.getGroupId(), processed, lag.getRecords()));
+        }
+        return lag.build();
+    }
+
+    /** Sums up the lag of partitions, without an estimate of when it is gone. */
+    static GroupLag.Builder totals(List<PartitionLag> partitions) {
         LongSummaryStatistics records =
                 partitions.stream().mapToLong(PartitionLag::getRecords).summaryStatistics();
         LongSummaryStatistics behindMs =
                 partitions.stream().mapToLong(PartitionLag::getBehindMs).summaryStatistics();
-        long processed =
-                partitions.stream().mapToLong(PartitionLag::getEndOffset).sum() - records.getSum();
-        boolean known = records.getMin() >= 0;
         return GroupLag.newBuilder()
-                .setGroupId(group.getGroupId())
-                .setState(group.getState())
-                .setRecords(known ? records.getSum() : UNKNOWN)
+                .setRecords(records.getMin() >= 0 ? records.getSum() : UNKNOWN)
                 .setBehindMs(behindMs.getMin() >= 0 ? Math.max(0, behindMs.getMax()) : UNKNOWN)
-                .setCaughtUpInMs(
-                        known ? estimator.estimateMs(group.getGroupId(), processed, records.getSum()) : UNKNOWN)
-                .addAllPartitions(partitions)
-                .build();
+                .setCaughtUpInMs(UNKNOWN)
+                .addAllPartitions(partitions);
     }
 }

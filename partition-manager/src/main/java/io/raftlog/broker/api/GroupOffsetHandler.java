@@ -1,5 +1,7 @@
 package io.raftlog.broker.api;
 
+import static io.raftlog.broker.access.Permission.Operation.READ;
+
 import com.google.protobuf.ByteString;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.group.Assignments;
@@ -54,7 +56,7 @@ record GroupOffsetHandler(
     private static final int MAX_OFFSETS = 10_000;
     private static final int MAX_METADATA_CHARACTERS = 4096;
 
-    CompletableFuture<CommitOffsetsResponse> commit(CommitOffsetsRequest request) {
+    CompletableFuture<CommitOffsetsResponse> commit(CommitOffsetsRequest request, CallerView view) {
         if (request.getOffsetsCount() > MAX_OFFSETS) {
             throw new RequestException(
                     ErrorCode.LIMIT_EXCEEDED,
@@ -72,7 +74,7 @@ record GroupOffsetHandler(
         return imageWith(partitions)
                 .thenCompose(image -> Futures.all(request.getOffsetsList().stream()
                         .map(offset -> CompletableFuture.completedFuture(offset)
-                                .thenCompose(one -> validate(one, request.getCopies(), image))
+                                .thenCompose(one -> validate(one, request.getCopies(), image, view))
                                 .thenApply(Optional::of)
                                 .exceptionally(failure -> {
                                     refused.put(
@@ -129,9 +131,11 @@ record GroupOffsetHandler(
      * @param restored whether the offset is restored from a backup; it is then validated only as strictly as a Kafka
      *     client's commit
      */
-    private CompletableFuture<Offset> validate(OffsetToCommit requested, boolean restored, MetadataImage image) {
+    private CompletableFuture<Offset> validate(
+            OffsetToCommit requested, boolean restored, MetadataImage image, CallerView view) {
         PartitionId partition = Protos.partitionId(requested.getPartition());
         RegisteredTopic topic = image.topic(partition.topicId()).orElseThrow(() -> unknownTopic(partition));
+        RequestException.throwIfPresent(view.refusal(READ.topic(topic.id())));
         RequestException.throwIfPresent(TopicRules.checkPartition(topic, partition.partition()));
         var offset = new Offset(
                 partition, topic.name(), requested.getOffset(), requested.getLeaderEpoch(), requested.getMetadata());

@@ -1,5 +1,7 @@
 package io.raftlog.broker.api;
 
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.PartitionLeaders;
 import io.raftlog.broker.runtime.Protos;
@@ -10,6 +12,7 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.protocol.v1.NodeInfo;
@@ -115,11 +118,12 @@ public final class MetadataHandler {
     }
 
     public CompletableFuture<GetMetadataResponse> describe(GetMetadataRequest request) {
-        return describe(request, Runnable::run);
+        return describe(request, CallerView.UNRESTRICTED, Runnable::run);
     }
 
     /** @param executor builds the response, which can be slow in a large cluster */
-    public CompletableFuture<GetMetadataResponse> describe(GetMetadataRequest request, Executor executor) {
+    public CompletableFuture<GetMetadataResponse> describe(
+            GetMetadataRequest request, CallerView view, Executor executor) {
         List<String> names = request.getTopicsList();
         if (names.size() > MAX_TOPIC_NAMES) {
             throw new RequestException(
@@ -127,17 +131,20 @@ public final class MetadataHandler {
                     names.size() + " topic names exceed the limit of " + MAX_TOPIC_NAMES,
                     "request all topics instead, by naming none");
         }
-        return (request.getUpToDate() ? freshImage() : imageWith(names))
-                .thenApplyAsync(image -> describeCluster(image, names), executor);
+        // Only a missing topic makes the request wait, so the wait would tell whether a hidden topic exists.
+        return (request.getUpToDate()
+                        ? freshImage()
+                        : imageWith(names.stream().filter(view::showsTopic).toList()))
+                .thenApplyAsync(image -> describeCluster(image, names, view), executor);
     }
 
-    private GetMetadataResponse describeCluster(MetadataImage image, List<String> names) {
+    private GetMetadataResponse describeCluster(MetadataImage image, List<String> names, CallerView view) {
         var response = GetMetadataResponse.newBuilder()
                 .setClusterId(clusterId)
                 .setNodeId(nodeId)
                 .setMetadataLeaderId(leaderId())
                 .setMetadataVersion(image.version())
-                .addAllMoves(MembershipHandler.moves(image));
+                .addAllMoves(view.filterMoves(MembershipHandler.moves(image)));
         for (RegisteredNode node : image.nodes().values()) {
             response.addNodes(node(node.nodeId(), node.clientAddress())
                     .setState(
@@ -154,14 +161,22 @@ public final class MetadataHandler {
             }
         }
         for (String name : names.isEmpty() ? image.topics().keySet() : new LinkedHashSet<>(names)) {
-            response.addTopics(image.topic(name)
-                    .map(topic -> describe(image, topic))
-                    .orElseGet(() -> TopicInfo.newBuilder()
-                            .setName(name)
-                            .setError(Protos.error(metadata.unknownTopic(name, image)))
-                            .build()));
+            if (view.showsTopic(name)) {
+                response.addTopics(image.topic(name)
+                        .map(topic -> view.filter(describe(image, topic)))
+                        .orElseGet(() -> failed(name, metadata.unknownTopic(name, image, view::showsTopic))));
+            } else if (!names.isEmpty()) {
+                response.addTopics(failed(name, view.denial(DESCRIBE.topic(name))));
+            }
         }
         return response.build();
+    }
+
+    private static TopicInfo failed(String name, Refusal refusal) {
+        return TopicInfo.newBuilder()
+                .setName(name)
+                .setError(Protos.error(refusal))
+                .build();
     }
 
     private static NodeInfo.Builder node(int id, NodeAddress address) {

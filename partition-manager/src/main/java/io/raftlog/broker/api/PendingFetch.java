@@ -2,11 +2,14 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.log.StoredBatches;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fetch in progress. If a {@link FetchRound} finds too few bytes, the fetch waits for a high watermark to advance and
@@ -16,6 +19,9 @@ import java.util.function.Function;
  * thread.
  */
 final class PendingFetch<B> {
+    /** How often a fetch that waits checks that its reader still has the permission. */
+    static final Duration AUTHORIZATION_INTERVAL = Duration.ofSeconds(2);
+
     private final FetchRequest request;
     private final FetchRound.Order order;
     private final Routing routing;
@@ -23,6 +29,7 @@ final class PendingFetch<B> {
     private final Executor executor;
     private final CompletableFuture<FetchReply<B>> reply = new CompletableFuture<>();
     private volatile boolean expired;
+    private volatile RequestTimer.@Nullable Alarm recheck;
     private volatile Runnable wake = () -> {};
 
     /** @param delivery creates the reply from the batches that were found, on the executor */
@@ -49,11 +56,24 @@ final class PendingFetch<B> {
             });
             reply.whenComplete((done, failure) -> {
                 alarm.cancel();
+                Optional.ofNullable(recheck).ifPresent(RequestTimer.Alarm::cancel);
                 wake.run();
             });
+            if (request.reader().isRestricted() && request.maxWait().compareTo(AUTHORIZATION_INTERVAL) > 0) {
+                recheckLater(timer);
+            }
         }
         executor.execute(this::run);
         return reply;
+    }
+
+    private void recheckLater(RequestTimer timer) {
+        recheck = timer.after(AUTHORIZATION_INTERVAL, () -> {
+            if (!reply.isDone()) {
+                recheckLater(timer);
+                wake.run();
+            }
+        });
     }
 
     private void run() {

@@ -26,7 +26,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -38,13 +40,13 @@ import java.util.stream.IntStream;
 record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata, LeaderQueries leaders) {
     private static final LogBounds UNKNOWN = new LogBounds(-1, -1);
 
-    CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request) {
+    CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request, Consumer<UUID> authorize) {
         if (request.getTargetCase() == ResetOffsetsRequest.TargetCase.TARGET_NOT_SET) {
             throw RequestException.invalid("a target is needed: earliest, latest, offset, timestamp or shift_by");
         }
         return offsetsOfEmptyGroup(request.getGroupId())
                 .thenCompose(offsets -> select(offsets, request.getTopicsList()))
-                .thenCompose(selected -> plan(selected, from -> move(from, request)))
+                .thenCompose(selected -> plan(selected, authorize, from -> move(from, request)))
                 .thenCompose(moves -> request.getApply()
                         ? withErrors(moves, coordinator.reset(request.getGroupId(), targets(moves)))
                         : CompletableFuture.completedFuture(moves))
@@ -54,20 +56,22 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
                         .build());
     }
 
-    CompletableFuture<UndoResetResponse> undo(UndoResetRequest request) {
+    CompletableFuture<UndoResetResponse> undo(UndoResetRequest request, Consumer<UUID> authorize) {
         return offsetsOfEmptyGroup(request.getGroupId())
                 .thenCompose(offsets -> coordinator
                         .lastReset(request.getGroupId())
-                        .thenCompose(reset -> undo(request, reset, offsets)));
+                        .thenCompose(reset -> undo(request, reset, offsets, authorize)));
     }
 
-    private CompletableFuture<UndoResetResponse> undo(UndoResetRequest request, PastReset reset, GroupOffsets offsets) {
+    private CompletableFuture<UndoResetResponse> undo(
+            UndoResetRequest request, PastReset reset, GroupOffsets offsets, Consumer<UUID> authorize) {
         List<Offset> ofExistingTopics = reset.previous().stream()
                 .filter(offset ->
                         metadata.image().topic(offset.partition().topicId()).isPresent())
                 .toList();
         return plan(
                         ofExistingTopics,
+                        authorize,
                         to -> LogBounds.query(leaders, to.partition())
                                 .exceptionally(failure -> UNKNOWN)
                                 .thenApply(log -> move(offsets.of(to.partition(), to.topic()), to.offset(), log)
@@ -124,8 +128,10 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
         return selected;
     }
 
+    /** One topic that the caller may not read refuses the whole plan, because a partial reset is worse than none. */
     private static CompletableFuture<List<OffsetMove>> plan(
-            List<Offset> offsets, Function<Offset, CompletableFuture<OffsetMove>> move) {
+            List<Offset> offsets, Consumer<UUID> authorize, Function<Offset, CompletableFuture<OffsetMove>> move) {
+        offsets.stream().map(offset -> offset.partition().topicId()).distinct().forEach(authorize);
         return Futures.all(
                 offsets.stream().sorted(Offset.BY_PARTITION).map(move).toList());
     }

@@ -13,6 +13,7 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.v1.Command;
+import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.ProposalRejectedException;
@@ -137,16 +138,26 @@ public final class MetadataAccess {
         return image.topic(name).orElseThrow(() -> new RequestException(unknownTopic(name, image)));
     }
 
+    /** Returns the refusal for an unknown topic, for any caller. So it suggests no names if permissions are enforced. */
+    public Refusal unknownTopic(String name, MetadataImage image) {
+        return image.access().mode() == SecurityMode.ENFORCE
+                ? TopicRules.unknownTopic(name, Set.of())
+                : unknownTopic(name, image, topic -> true);
+    }
+
     /**
      * Returns the refusal for an unknown topic. It suggests similar names, unless the rate limit for suggestions is
      * reached.
+     *
+     * @param shown whether the caller may see a topic's name
      */
-    public Refusal unknownTopic(String name, MetadataImage image) {
+    public Refusal unknownTopic(String name, MetadataImage image, Predicate<String> shown) {
         if (!suggestions.tryAcquire()) {
             return TopicRules.unknownTopic(name, Set.of());
         }
         timer.after(Duration.ofSeconds(1), suggestions::release);
-        return TopicRules.unknownTopic(name, image.topics().keySet());
+        return TopicRules.unknownTopic(
+                name, image.topics().keySet().stream().filter(shown).toList());
     }
 
     /** Finds a topic by id, in the same way as {@link #topic(String)}. */

@@ -29,6 +29,7 @@ public final class ConfigKeys {
 
     public static final String HTTP_LISTEN = "http.listen";
     public static final String ADMIN_PASSWORD_FILE = "security.admin.password.file";
+    static final String SUPERUSERS = "security.superusers";
     static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
     public static final String RAFT_LISTEN = "raft.listen";
     public static final String RAFT_ADVERTISED = "raft.advertised";
@@ -160,6 +161,13 @@ public final class ConfigKeys {
                     MEDIUM,
                     "Whether a topic is created when a Kafka client requests one that does not exist. A typo then creates"
                             + " a topic.")
+            .define(
+                    SUPERUSERS,
+                    STRING,
+                    "",
+                    MEDIUM,
+                    "Users to whom no ACL applies, separated by commas: alice,ops. Give all nodes the same list. Who can read"
+                            + " the file of security.file needs no entry.")
             .define(
                     ADMIN_PASSWORD_FILE,
                     STRING,

@@ -43,6 +43,7 @@ public record NodeConfig(
         Optional<NodeAddress> http,
         TlsSettings tls,
         Optional<Path> adminPasswordFile,
+        List<String> superusers,
         List<RaftMember> foundingNodes,
         TopicDefaults topicDefaults,
         Storage storage,
@@ -247,6 +248,10 @@ public record NodeConfig(
                     text(ConfigKeys.ADMIN_PASSWORD_FILE).isEmpty()
                             ? Optional.empty()
                             : Optional.of(path(ConfigKeys.ADMIN_PASSWORD_FILE)),
+                    Stream.of(text(ConfigKeys.SUPERUSERS).split(",", -1))
+                            .map(String::strip)
+                            .filter(name -> !name.isEmpty())
+                            .toList(),
                     founding,
                     new TopicDefaults(
                             number(ConfigKeys.DEFAULT_PARTITIONS), number(ConfigKeys.DEFAULT_REPLICATION_FACTOR)),

@@ -32,7 +32,7 @@ public final class AccessRules {
     static final int MAX_USERS = 10_000;
 
     static final int MAX_QUOTAS = 10_000;
-    static final int MAX_NAME_BYTES = 255;
+    public static final int MAX_NAME_BYTES = 255;
     static final int MAX_SALT_BYTES = 128;
 
     /** In an ACL these names mean every user, and a caller without a login. */

@@ -34,6 +34,14 @@ public record Topic(
     }
 
     /**
+     * Whether the caller lacks the permission DescribeConfigs on this topic. Then {@link #configs} is empty, and {@link
+     * #effectiveConfigs} has only the settings on which producers and consumers act.
+     */
+    public boolean hidesConfigs() {
+        return effectiveConfigs.containsKey("max.message.bytes") && !effectiveConfigs.containsKey("retention.ms");
+    }
+
+    /**
      * One partition.
      *
      * @param leader the id of the leader's node; empty if the responding node knows no leader

@@ -3,7 +3,6 @@ package io.raftlog.broker.listener.grpc;
 import static io.raftlog.broker.access.Permission.Operation.ALTER;
 import static io.raftlog.broker.access.Permission.Operation.DELETE;
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
-import static io.raftlog.broker.access.Permission.Operation.IDEMPOTENT_WRITE;
 import static io.raftlog.broker.access.Permission.Operation.READ;
 import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
@@ -15,20 +14,25 @@ import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.access.Permission.Resource;
 import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.CallerView;
 import io.raftlog.broker.api.ClientQuotas.Direction;
 import io.raftlog.broker.api.ClientQuotas.Pacer;
 import io.raftlog.broker.api.Endpoint;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchRequest.Target;
 import io.raftlog.broker.api.Handlers;
+import io.raftlog.broker.api.ProduceRound;
+import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult.Appended;
+import io.raftlog.partition.Isolation;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.AppendCopiesRequest;
 import io.raftlog.protocol.v1.AppendCopiesResponse;
 import io.raftlog.protocol.v1.BrokerGrpc;
@@ -44,9 +48,12 @@ import io.raftlog.protocol.v1.ListedOffset;
 import io.raftlog.protocol.v1.ProduceRequest;
 import io.raftlog.protocol.v1.ProduceResponse;
 import io.raftlog.protocol.v1.TrimPartitionResponse;
+import io.raftlog.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -75,7 +82,7 @@ final class BrokerService {
         this.produce = new GrpcEndpoints.Method<>(
                 BrokerGrpc.getProduceMethod(),
                 /* requiresReadyNode= */ true,
-                BrokerService::permissions,
+                this::permissions,
                 (caller, request) -> CompletableFuture.completedFuture(handlers.produce()
                         .append(
                                 Protos.partitionId(request.getPartition()),
@@ -119,22 +126,24 @@ final class BrokerService {
                 BrokerGrpc.getAppendCopiesMethod(),
                 // Appending copied batches bypasses the topic's limits, so it needs the ALTER permission as well as
                 // WRITE.
-                request -> List.of(
-                        WRITE.topic(topicId(request.getPartition())), ALTER.topic(topicId(request.getPartition()))),
+                request -> service.withOwners(
+                        request.getBatchesList(),
+                        WRITE.topic(topicId(request.getPartition())),
+                        ALTER.topic(topicId(request.getPartition()))),
                 service::appendCopies);
         endpoints.unary(
                 BrokerGrpc.getListOffsetsMethod(),
                 /* requiresReadyNode= */ true,
                 request -> DESCRIBE.topics(
                         request.getPartitionsList(), entry -> new Resource.TopicId(topicId(entry.getPartition()))),
-                (caller, request) -> service.listOffsets(request)
+                (caller, request) -> service.listOffsets(request, service.api.view(caller))
                         .thenApply(offsets -> ListOffsetsResponse.newBuilder()
                                 .addAllPartitions(offsets)
                                 .build()),
                 BrokerService::errorResponse);
         endpoints.unary(
                 BrokerGrpc.getTrimPartitionMethod(),
-                request -> List.of(DELETE.topic(topicId(request.getPartition()))),
+                request -> List.of(DELETE.records(new Resource.TopicId(topicId(request.getPartition())))),
                 (caller, request) -> handlers.replicas()
                         .trim(Protos.partitionId(request.getPartition()), request.getBeforeOffset())
                         .thenApply(logStart -> TrimPartitionResponse.newBuilder()
@@ -142,7 +151,7 @@ final class BrokerService {
                                 .build()));
         endpoints.unary(
                 BrokerGrpc.getInitProducerMethod(),
-                request -> List.of(IDEMPOTENT_WRITE.cluster()),
+                request -> List.of(WRITE.anyTopic()),
                 (caller, request) -> handlers.produce()
                         .initProducer()
                         .thenApply(id -> InitProducerResponse.newBuilder()
@@ -150,11 +159,31 @@ final class BrokerService {
                                 .build()));
     }
 
-    private static List<Permission> permissions(ProduceRequest request) {
+    private List<Permission> permissions(ProduceRequest request) {
         Permission topic = WRITE.topic(topicId(request.getPartition()));
         return request.getTransactionalId().isEmpty()
-                ? List.of(topic)
-                : List.of(topic, WRITE.transactionalId(request.getTransactionalId()));
+                ? withOwners(request.getBatchesList(), topic)
+                : withOwners(
+                        request.getBatchesList(), topic, TransactionHandler.permission(request.getTransactionalId()));
+    }
+
+    /**
+     * Adds the permission on each transactional id that owns the producer id of a batch outside a transaction. Anybody
+     * can guess a producer id, and such a batch could fence its producer. For a transactional batch, the transaction gate
+     * requires that the owner is the request's own id.
+     */
+    private List<Permission> withOwners(List<ByteString> batches, Permission... others) {
+        List<Permission> permissions = new ArrayList<>(List.of(others));
+        for (ByteString bytes : batches) {
+            RecordBatch batch = ProduceRound.headerOrNull(ByteStrings.arrayBacked(bytes));
+            if (batch != null && !batch.isTransactional()) {
+                handlers.metadata()
+                        .transactionalIdOf(batch.producerId())
+                        .map(TransactionHandler::permission)
+                        .ifPresent(permissions::add);
+            }
+        }
+        return permissions;
     }
 
     private static UUID topicId(io.raftlog.protocol.v1.PartitionId partition) {
@@ -235,7 +264,9 @@ final class BrokerService {
                 Duration.ofMillis(request.getMaxWaitMs()),
                 api.quotas().maxFetchBytes(caller, request.getMinBytes()),
                 api.quotas().maxFetchBytes(caller, request.getMaxBytes()),
-                targets);
+                targets,
+                Isolation.READ_COMMITTED,
+                api.view(caller));
     }
 
     private static void limitRepetitions(Stream<PartitionId> partitions) {
@@ -279,13 +310,14 @@ final class BrokerService {
         return response.build();
     }
 
-    private CompletableFuture<List<ListedOffset>> listOffsets(ListOffsetsRequest request) {
+    private CompletableFuture<List<ListedOffset>> listOffsets(ListOffsetsRequest request, CallerView view) {
         limitRepetitions(request.getPartitionsList().stream().map(entry -> Protos.partitionId(entry.getPartition())));
-        return Futures.all(
-                request.getPartitionsList().stream().map(this::listOffset).toList());
+        return Futures.all(request.getPartitionsList().stream()
+                .map(entry -> listOffset(entry, view))
+                .toList());
     }
 
-    private CompletableFuture<ListedOffset> listOffset(ListOffsetsPartition entry) {
+    private CompletableFuture<ListedOffset> listOffset(ListOffsetsPartition entry, CallerView view) {
         OffsetPosition position = switch (entry.getPositionCase()) {
             case EARLIEST -> new OffsetPosition.Earliest();
             case LATEST -> new OffsetPosition.LastStable();
@@ -295,6 +327,11 @@ final class BrokerService {
                 throw RequestException.invalid("a position is missing: earliest, latest or timestamp");
         };
         ListedOffset.Builder listed = ListedOffset.newBuilder().setPartition(entry.getPartition());
+        Optional<Refusal> denial = view.refusal(DESCRIBE.topic(topicId(entry.getPartition())));
+        if (denial.isPresent()) {
+            return CompletableFuture.completedFuture(
+                    listed.setError(Protos.error(denial.get())).build());
+        }
         return handlers.listOffsets()
                 .handle(Protos.partitionId(entry.getPartition()), position)
                 .thenApply(found -> listed.setOffset(found.offset())

@@ -6,9 +6,9 @@ import static io.raftlog.broker.access.Permission.Operation.CREATE;
 import static io.raftlog.broker.access.Permission.Operation.DELETE;
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
 
-import io.grpc.Status;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.access.Permission.Resource;
+import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.protocol.v1.AlterTopicRequest;
@@ -23,30 +23,35 @@ final class ClusterService {
     private ClusterService() {}
 
     static void bind(GrpcEndpoints endpoints, Handlers handlers) {
+        Api api = endpoints.api();
         endpoints.unary(
                 ClusterGrpc.getGetMetadataMethod(),
                 ClusterService::permissions,
-                (caller, request) -> handlers.metadata().describe(request, endpoints.executorOf(caller)));
+                (caller, request) ->
+                        handlers.metadata().describe(request, api.view(caller), endpoints.executorOf(caller)));
         endpoints.unary(
                 ClusterGrpc.getGetNodeStatusMethod(),
                 /* requiresReadyNode= */ false,
                 request -> List.of(DESCRIBE.cluster()),
-                (caller, request) ->
-                        CompletableFuture.completedFuture(handlers.nodeStatus().handle()),
-                (request, error) -> {
-                    // Fail with a gRPC status, because this response has no error field.
-                    throw Status.FAILED_PRECONDITION
-                            .withDescription(error.getMessage())
-                            .asRuntimeException();
-                });
+                (caller, request) -> CompletableFuture.completedFuture(
+                        api.view(caller).filter(handlers.nodeStatus().handle())),
+                GrpcEndpoints.errorField(ClusterGrpc.getGetNodeStatusMethod()));
         endpoints.unary(
                 ClusterGrpc.getCreateTopicMethod(),
                 request -> List.of(CREATE.topic(request.getName())),
-                (caller, request) -> handlers.topics().create(caller, request, List.of()));
+                (caller, request) -> handlers.topics()
+                        .create(caller, request, List.of())
+                        .thenApply(created -> created.toBuilder()
+                                .setTopic(api.view(caller).filter(created.getTopic()))
+                                .build()));
         endpoints.unary(
                 ClusterGrpc.getAlterTopicMethod(),
                 ClusterService::permissions,
-                (caller, request) -> handlers.topics().alter(request, List.of()));
+                (caller, request) -> handlers.topics()
+                        .alter(request, List.of())
+                        .thenApply(altered -> altered.toBuilder()
+                                .setTopic(api.view(caller).filter(altered.getTopic()))
+                                .build()));
         endpoints.unary(
                 ClusterGrpc.getDeleteTopicMethod(),
                 request -> List.of(DELETE.topic(request.getName())),
@@ -62,7 +67,12 @@ final class ClusterService {
         endpoints.unary(
                 ClusterGrpc.getMoveReplicasMethod(),
                 request -> List.of(ALTER.cluster()),
-                (caller, request) -> handlers.membership().move(request));
+                (caller, request) -> handlers.membership()
+                        .move(request)
+                        .thenApply(plan -> plan.toBuilder()
+                                .clearMoves()
+                                .addAllMoves(api.view(caller).filterMoves(plan.getMovesList()))
+                                .build()));
         endpoints.unary(
                 ClusterGrpc.getCancelMoveMethod(),
                 request -> List.of(ALTER.cluster()),
@@ -70,7 +80,12 @@ final class ClusterService {
         endpoints.unary(
                 ClusterGrpc.getChangeNodeMethod(),
                 request -> List.of(ALTER.cluster()),
-                (caller, request) -> handlers.membership().changeNode(request));
+                (caller, request) -> handlers.membership()
+                        .changeNode(request)
+                        .thenApply(plan -> plan.toBuilder()
+                                .clearMoves()
+                                .addAllMoves(api.view(caller).filterMoves(plan.getMovesList()))
+                                .build()));
         endpoints.unary(
                 ClusterGrpc.getRaiseLevelMethod(),
                 request -> List.of(ALTER.cluster()),
@@ -78,7 +93,8 @@ final class ClusterService {
         endpoints.unary(
                 ClusterGrpc.getRecoverMethod(),
                 /* requiresReadyNode= */ false,
-                request -> List.of(ALTER.cluster()),
+                // The plan names every topic that loses records, and a filtered plan would hide a loss.
+                request -> List.of(ALTER.cluster(), DESCRIBE.allTopics()),
                 (caller, request) -> handlers.recovery().handle(request),
                 GrpcEndpoints.errorField(ClusterGrpc.getRecoverMethod()));
     }

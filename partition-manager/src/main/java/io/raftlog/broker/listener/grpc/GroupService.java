@@ -4,16 +4,22 @@ import static io.raftlog.broker.access.Permission.Operation.ALTER_CONFIGS;
 import static io.raftlog.broker.access.Permission.Operation.DELETE;
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
 import static io.raftlog.broker.access.Permission.Operation.READ;
-import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.Permission;
+import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.ConfigHandler;
 import io.raftlog.broker.api.GroupHandler;
+import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
+import io.raftlog.protocol.v1.FetchOffsetsRequest;
 import io.raftlog.protocol.v1.GroupsGrpc;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Binds the {@code Groups} service to its handler, and declares the permissions of each method. */
@@ -27,6 +33,7 @@ final class GroupService {
     private GroupService() {}
 
     static void bind(GrpcEndpoints endpoints, GroupHandler groups, ConfigHandler configs) {
+        Api api = endpoints.api();
         endpoints.unary(
                 GroupsGrpc.getGroupHeartbeatMethod(),
                 request -> Stream.concat(
@@ -34,24 +41,28 @@ final class GroupService {
                                 request.getSubscription().getTopicsList().stream()
                                         .map(DESCRIBE::topic))
                         .toList(),
-                groups::heartbeat);
+                (caller, request) -> groups.heartbeat(caller, request).thenApply(api.view(caller)::requireShown));
         endpoints.longPoll(
                 GroupsGrpc.getAwaitAssignmentChangeMethod(),
                 request -> List.of(READ.group(request.getGroupId())),
-                (caller, request) -> groups.awaitAssignmentChange(request));
+                (caller, request) -> groups.awaitAssignmentChange(request, api.view(caller)));
         endpoints.unary(
                 GroupsGrpc.getCommitOffsetsMethod(),
                 GroupService::commitPermissions,
-                (caller, request) -> groups.commitOffsets(request));
+                (caller, request) -> groups.commitOffsets(request, api.view(caller)));
         endpoints.unary(
                 GroupsGrpc.getFetchOffsetsMethod(),
-                request -> List.of(DESCRIBE.group(request.getGroupId())),
-                (caller, request) -> groups.fetchOffsets(request));
-        endpoints.bulk(GroupsGrpc.getListGroupsMethod(), request -> List.of(), (caller, request) -> groups.list());
+                GroupService::fetchPermissions,
+                (caller, request) -> groups.fetchOffsets(request)
+                        .thenApply(offsets -> api.view(caller).filter(offsets, request.getPartitionsCount() > 0)));
+        endpoints.bulk(
+                GroupsGrpc.getListGroupsMethod(),
+                request -> List.of(),
+                (caller, request) -> groups.list().thenApply(api.view(caller)::filter));
         endpoints.bulk(
                 GroupsGrpc.getDescribeGroupMethod(),
                 request -> List.of(DESCRIBE.group(request.getGroupId())),
-                (caller, request) -> groups.describe(request));
+                (caller, request) -> groups.describe(request).thenApply(api.view(caller)::filter));
         endpoints.bulk(
                 GroupsGrpc.getGetGroupLagMethod(),
                 request -> request.getGroupIdsCount() == 1
@@ -59,19 +70,22 @@ final class GroupService {
                         : LAG_QUEUES,
                 request ->
                         request.getGroupIdsList().stream().map(DESCRIBE::group).toList(),
-                (caller, request) -> groups.lag(request));
+                (caller, request) -> groups.lag(request, api.view(caller)));
         endpoints.bulk(
                 GroupsGrpc.getGetGroupHistoryMethod(),
                 request -> List.of(DESCRIBE.group(request.getGroupId())),
                 (caller, request) -> groups.history(request));
         endpoints.bulk(
                 GroupsGrpc.getResetOffsetsMethod(),
-                request -> List.of(READ.group(request.getGroupId())),
-                (caller, request) -> groups.resetOffsets(request));
+                request -> Stream.concat(
+                                Stream.of(READ.group(request.getGroupId())),
+                                request.getTopicsList().stream().map(topic -> READ.topic(topic.getTopic())))
+                        .toList(),
+                (caller, request) -> groups.resetOffsets(request, requireRead(api, caller, "ResetOffsets")));
         endpoints.bulk(
                 GroupsGrpc.getUndoResetMethod(),
                 request -> List.of(READ.group(request.getGroupId())),
-                (caller, request) -> groups.undoReset(request));
+                (caller, request) -> groups.undoReset(request, requireRead(api, caller, "UndoReset")));
         endpoints.unary(
                 GroupsGrpc.getDeleteGroupMethod(),
                 request -> List.of(DELETE.group(request.getGroupId())),
@@ -79,11 +93,26 @@ final class GroupService {
         endpoints.bulk(
                 GroupsGrpc.getListGroupConfigsMethod(),
                 request -> List.of(),
-                (caller, request) -> configs.listGroups());
+                (caller, request) -> configs.listGroups().thenApply(api.view(caller)::filter));
         endpoints.unary(
                 GroupsGrpc.getSetGroupConfigsMethod(),
                 request -> List.of(ALTER_CONFIGS.group(request.getGroup().getGroupId())),
                 (caller, request) -> configs.setGroup(request));
+    }
+
+    /** Checks the topics that only the group's offsets name. */
+    private static Consumer<UUID> requireRead(Api api, Caller caller, String request) {
+        return topic -> RequestException.throwIfPresent(api.admit(caller, request, READ.topic(topic)));
+    }
+
+    /** A member's request can abort the transactions of former members, so it needs more than Describe. */
+    private static List<Permission> fetchPermissions(FetchOffsetsRequest request) {
+        return Stream.concat(
+                        Stream.of((request.getMemberId().isEmpty() ? DESCRIBE : READ).group(request.getGroupId())),
+                        request.getPartitionsList().stream()
+                                .map(partition -> DESCRIBE.topic(
+                                        Protos.partitionId(partition).topicId())))
+                .toList();
     }
 
     private static List<Permission> commitPermissions(CommitOffsetsRequest request) {
@@ -94,7 +123,8 @@ final class GroupService {
                 .distinct()
                 .forEach(topic -> permissions.add(READ.topic(topic)));
         if (request.hasTransaction()) {
-            permissions.add(WRITE.transactionalId(request.getTransaction().getTransactionalId()));
+            permissions.add(
+                    TransactionHandler.permission(request.getTransaction().getTransactionalId()));
         }
         return permissions;
     }

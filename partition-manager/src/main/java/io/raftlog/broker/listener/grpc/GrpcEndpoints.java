@@ -13,7 +13,9 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Denials;
 import io.raftlog.broker.access.Permission;
+import io.raftlog.broker.access.Permission.Resource;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.Endpoint;
 import io.raftlog.broker.runtime.KeyedExecutor;
@@ -24,7 +26,9 @@ import io.raftlog.common.Futures;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.BrokerGrpc;
+import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.Error;
+import io.raftlog.protocol.v1.GroupsGrpc;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -66,6 +70,17 @@ final class GrpcEndpoints {
      */
     private static final Map<Descriptor, List<FieldDescriptor>> ERROR_FIELDS = new ConcurrentHashMap<>();
 
+    /**
+     * The methods that answer topic by topic. Their handlers run if only topics are denied, and check each topic again.
+     * So one deleted topic does not fail the others.
+     */
+    private static final Set<MethodDescriptor<?, ?>> PER_TOPIC_METHODS = Set.of(
+            BrokerGrpc.getFetchMethod(),
+            BrokerGrpc.getListOffsetsMethod(),
+            ClusterGrpc.getGetMetadataMethod(),
+            GroupsGrpc.getCommitOffsetsMethod(),
+            GroupsGrpc.getFetchOffsetsMethod());
+
     /** An endpoint of the gRPC protocol. */
     record Method<Q, R>(
             MethodDescriptor<Q, ?> descriptor,
@@ -87,6 +102,17 @@ final class GrpcEndpoints {
         @Override
         public CompletableFuture<R> handle(Caller caller, Q request) {
             return handler.apply(caller, request);
+        }
+
+        @Override
+        public CompletableFuture<R> handleDenied(Caller caller, Q request, Denials denials) {
+            return denials.permissions().stream()
+                    .filter(denied -> !PER_TOPIC_METHODS.contains(descriptor)
+                            || !(denied.resource() instanceof Resource.Topic
+                                    || denied.resource() instanceof Resource.TopicId))
+                    .findFirst()
+                    .map(denied -> refuse(request, denials.refusal(denied)))
+                    .orElseGet(() -> handle(caller, request));
         }
 
         @Override

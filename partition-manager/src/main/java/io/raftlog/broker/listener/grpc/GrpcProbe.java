@@ -34,6 +34,9 @@ public final class GrpcProbe {
             GetNodeStatusResponse status = ClusterGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
                     .getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
+            if (status.hasError()) {
+                throw new IOException("no status: " + status.getError().getMessage());
+            }
             return status.getClusterId().equals(clusterId) && status.getNodeId() == nodeId
                     ? Optional.empty()
                     : Optional.of("node " + status.getNodeId() + " of " + status.getClusterId() + " responds there");

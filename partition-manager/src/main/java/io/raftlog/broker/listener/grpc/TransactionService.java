@@ -1,9 +1,14 @@
 package io.raftlog.broker.listener.grpc;
 
+import static io.raftlog.broker.access.Permission.Operation.ALTER;
 import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
+import io.raftlog.broker.access.Permission;
+import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.CallerView;
 import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.runtime.Protos;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.protocol.v1.TransactionsGrpc;
 import java.util.List;
 import java.util.stream.Stream;
@@ -13,10 +18,11 @@ final class TransactionService {
     private TransactionService() {}
 
     static void bind(GrpcEndpoints endpoints, TransactionHandler transactions) {
+        Api api = endpoints.api();
         endpoints.unary(
                 TransactionsGrpc.getBeginTransactionMethod(),
                 request -> Stream.concat(
-                                Stream.of(WRITE.transactionalId(TransactionHandler.transactionalId(request))),
+                                Stream.of(TransactionHandler.permission(TransactionHandler.transactionalId(request))),
                                 request.getPartitionsList().stream()
                                         .map(partition ->
                                                 Protos.partitionId(partition).topicId())
@@ -27,13 +33,27 @@ final class TransactionService {
         endpoints.bulk(
                 TransactionsGrpc.getListTransactionsMethod(),
                 request -> List.of(),
-                (caller, request) -> transactions.list());
+                (caller, request) -> transactions.list().thenApply(api.view(caller)::filter));
         endpoints.unary(
                 TransactionsGrpc.getAbortTransactionMethod(),
-                request -> List.of(WRITE.transactionalId(
-                        request.hasTransaction()
-                                ? request.getTransaction().getTransactionalId()
-                                : request.getTransactionalId())),
-                (caller, request) -> transactions.abort(request));
+                request -> request.hasTransaction()
+                        ? List.of(TransactionHandler.permission(
+                                request.getTransaction().getTransactionalId()))
+                        : List.of(),
+                (caller, request) -> {
+                    if (!request.hasTransaction()) {
+                        RequestException.throwIfPresent(api.admit(
+                                caller,
+                                "AbortTransaction",
+                                abortPermission(api.view(caller), request.getTransactionalId())));
+                    }
+                    return transactions.abort(request);
+                });
+    }
+
+    /** The owner of a transactional id may abort its transaction, and so may an operator. */
+    private static Permission abortPermission(CallerView view, String transactionalId) {
+        Permission owner = TransactionHandler.permission(transactionalId);
+        return !view.allows(owner) && view.allows(ALTER.cluster()) ? ALTER.cluster() : owner;
     }
 }

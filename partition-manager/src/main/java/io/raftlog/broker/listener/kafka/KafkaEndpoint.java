@@ -50,6 +50,11 @@ abstract class KafkaEndpoint implements Endpoint<KafkaRequest, Reply> {
     }
 
     @Override
+    public final boolean precedesLogin() {
+        return key == ApiKeys.API_VERSIONS || key == ApiKeys.SASL_HANDSHAKE || key == ApiKeys.SASL_AUTHENTICATE;
+    }
+
+    @Override
     public final boolean requiresReadyNode() {
         return rule.notReady() != Errors.NONE;
     }

@@ -3,6 +3,7 @@ package io.raftlog.broker.group.hosted;
 import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.api.CallerView;
 import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.protocol.ErrorCode;
@@ -100,6 +101,6 @@ class GroupLagTest {
 
     private CompletableFuture<GetGroupLagResponse> lags(List<String> groupIds) {
         return groups.handler(logs)
-                .lag(GetGroupLagRequest.newBuilder().addAllGroupIds(groupIds).build());
+                .lag(GetGroupLagRequest.newBuilder().addAllGroupIds(groupIds).build(), CallerView.UNRESTRICTED);
     }
 }

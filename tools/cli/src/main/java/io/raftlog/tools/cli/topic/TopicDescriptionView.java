@@ -129,7 +129,9 @@ record TopicDescriptionView(
         lines.add("acked means    on disk on " + acknowledgedOn + " of "
                 + Units.plural(topic.replicationFactor(), "node"));
         lines.add("survives       " + survives());
-        if (topic.effectiveConfigs().containsKey("cleanup.policy")) {
+        if (topic.hidesConfigs()) {
+            lines.add("configs        hidden: they need the permission describe-configs on the topic");
+        } else if (topic.effectiveConfigs().containsKey("cleanup.policy")) {
             lines.add("keeps          " + keeps());
         }
         if (!topic.configs().isEmpty()) {

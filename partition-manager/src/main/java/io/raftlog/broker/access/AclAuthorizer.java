@@ -1,0 +1,338 @@
+package io.raftlog.broker.access;
+
+import io.raftlog.broker.access.AclIndex.Subject;
+import io.raftlog.broker.access.AuditLog.Result;
+import io.raftlog.broker.access.Permission.Operation;
+import io.raftlog.broker.access.Permission.Resource;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.TopicRules;
+import io.raftlog.metadata.access.AccessRules;
+import io.raftlog.model.Acl;
+import io.raftlog.model.Acl.ResourceType;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.SecurityProtos;
+import io.raftlog.protocol.v1.ExplainAccessRequest;
+import io.raftlog.protocol.v1.ExplainAccessResponse;
+import io.raftlog.protocol.v1.NodeSecurityStatus;
+import io.raftlog.protocol.v1.Observation;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * The authorizer of a node. It decides by the ACLs in this node's copy of the metadata, and by the security mode: in
+ * {@code open} it allows everything, and in {@code observe} it records what {@code enforce} would deny.
+ *
+ * <p>Thread-safe.
+ */
+public final class AclAuthorizer implements Authorizer {
+    /** How many permissions of one request get an audit line of their own. The others are counted in one line. */
+    static final int MAX_AUDITED = 16;
+
+    private record Indexed(Collection<Acl> acls, AclIndex index) {}
+
+    private final Supplier<MetadataImage> images;
+    private final Supplier<SecurityMode> mode;
+    private final Set<String> superusers;
+    private final AuditLog audit;
+    private final Observations observations;
+    private volatile Indexed indexed = new Indexed(List.of(), new AclIndex(List.of()));
+
+    /**
+     * @param mode the mode in force on this node
+     * @param superusers the principals to which no ACL applies
+     */
+    public AclAuthorizer(
+            Supplier<MetadataImage> images,
+            Supplier<SecurityMode> mode,
+            Set<String> superusers,
+            AuditLog audit,
+            InstantSource clock) {
+        this.images = images;
+        this.mode = mode;
+        this.superusers = Set.copyOf(superusers);
+        this.audit = audit;
+        this.observations = new Observations(clock);
+    }
+
+    @Override
+    public boolean isSuperuser(Caller caller) {
+        return caller.superuser() || superusers.contains(caller.principal());
+    }
+
+    @Override
+    public boolean restricts(Caller caller) {
+        return mode.get() == SecurityMode.ENFORCE && !isSuperuser(caller);
+    }
+
+    @Override
+    public boolean allows(Caller caller, Permission permission) {
+        if (!isEnforced(permission, mode.get()) || isSuperuser(caller)) {
+            return true;
+        }
+        MetadataImage image = images.get();
+        return isAllowing(
+                Action.of(permission, image).flatMap(action -> action.decide(Subject.of(caller), index(image))));
+    }
+
+    private static boolean isEnforced(Permission permission, SecurityMode mode) {
+        return mode == SecurityMode.ENFORCE
+                || (mode == SecurityMode.OBSERVE && permission.resource() instanceof Resource.Security);
+    }
+
+    private static boolean isAllowing(Optional<Acl> rule) {
+        return rule.isPresent() && !rule.get().denies();
+    }
+
+    @Override
+    public Denials check(Caller caller, String request, Collection<Permission> permissions) {
+        SecurityMode now = mode.get();
+        if (now == SecurityMode.OPEN) {
+            return Denials.NONE;
+        }
+        if (now == SecurityMode.OBSERVE && (caller.isAnonymous() || !caller.encrypted())) {
+            observations.addClient(caller);
+        }
+        var check = new Check(caller, request, now, images.get());
+        Denials denials = Denials.among(
+                permissions.size() > 1 ? new LinkedHashSet<>(permissions) : permissions,
+                check::passes,
+                denied -> refusal(caller, denied, check.image, check.acls));
+        check.finish();
+        return denials;
+    }
+
+    /** The check of one request, on one image. */
+    private final class Check {
+        private final Caller caller;
+        private final String request;
+        private final SecurityMode now;
+        private final MetadataImage image;
+        private final AclIndex acls;
+        private final Map<Result, Integer> results = new EnumMap<>(Result.class);
+
+        Check(Caller caller, String request, SecurityMode now, MetadataImage image) {
+            this.caller = caller;
+            this.request = request;
+            this.now = now;
+            this.image = image;
+            this.acls = index(image);
+        }
+
+        boolean passes(Permission permission) {
+            boolean superuser = isSuperuser(caller);
+            boolean enforced = isEnforced(permission, now) && !superuser;
+            Action action = Action.of(permission, image).orElse(null);
+            if (action == null) {
+                // The topic may appear before the handler runs, so an unknown id must not pass. It is not audited,
+                // because the clients of a deleted or brand-new topic have done nothing wrong.
+                return !enforced;
+            }
+            Optional<Acl> rule = superuser ? Optional.empty() : action.decide(Subject.of(caller), acls);
+            if (superuser || isAllowing(rule)) {
+                if (action.isChange()) {
+                    audit(Result.ALLOWED, action, rule);
+                }
+                return true;
+            }
+            audit(enforced ? Result.DENIED : Result.WOULD_DENY, action, rule);
+            if (!enforced) {
+                observations.add(caller, action);
+            }
+            return !enforced;
+        }
+
+        private void audit(Result result, Action action, Optional<Acl> rule) {
+            if (results.merge(result, 1, Integer::sum) <= MAX_AUDITED) {
+                String reason = rule.map(AclTexts::arguments).orElse(result == Result.ALLOWED ? "superuser" : "no ACL");
+                audit.decided(caller, request, result, action, reason);
+            }
+        }
+
+        void finish() {
+            results.forEach((result, count) -> {
+                if (count > MAX_AUDITED) {
+                    audit.decidedMore(caller, request, result, count - MAX_AUDITED);
+                }
+            });
+        }
+    }
+
+    @Override
+    public Refusal refusal(Caller caller, Permission denied) {
+        MetadataImage image = images.get();
+        return refusal(caller, denied, image, index(image));
+    }
+
+    private Refusal refusal(Caller caller, Permission denied, MetadataImage image, AclIndex acls) {
+        Optional<UUID> topicId = topicId(denied.resource());
+        Action action = Action.of(denied, image).orElse(null);
+        if (action == null) {
+            return unknownTopic(topicId.orElseThrow(), image);
+        }
+        Optional<Acl> rule = action.decide(Subject.of(caller), acls).filter(Acl::denies);
+        String resource = AclTexts.resource(action);
+        String remedy = AclTexts.remedy(caller.principal(), action, rule);
+        boolean hidesName = topicId.isPresent() && !allows(caller, Operation.DESCRIBE.topic(action.name()));
+        if (hidesName) {
+            resource = "the topic with id " + topicId.get();
+            Action unnamed = Action.of(action.operation(), ResourceType.TOPIC, AclTexts.PLACEHOLDER);
+            remedy = AclTexts.remedy(caller.principal(), unnamed, Optional.empty());
+        }
+        if (rule.isPresent() && (hidesName || action.scope() == Action.Scope.ALL)) {
+            // The ACL would reveal a name that the caller may not see.
+            remedy = "raftlog acl list";
+        }
+        return new Refusal(
+                ErrorCode.NOT_AUTHORIZED,
+                Names.printable(caller.principal()) + " lacks the permission " + AclTexts.word(action.operation())
+                        + " on " + resource + (rule.isPresent() ? ": an ACL denies it" : ": no ACL allows it"),
+                remedy.startsWith("raftlog ")
+                        ? (caller.isAnonymous() ? "log in, or ask" : "ask") + " an admin to run: " + remedy
+                        : remedy);
+    }
+
+    private static Optional<UUID> topicId(Resource resource) {
+        if (resource instanceof Resource.Records records) {
+            return topicId(records.topic());
+        }
+        return resource instanceof Resource.TopicId topic ? Optional.of(topic.id()) : Optional.empty();
+    }
+
+    /** The client may have newer metadata from another node, so it is told to retry unless the topic was deleted. */
+    private static Refusal unknownTopic(UUID id, MetadataImage image) {
+        return image.deletedTopics().contains(id)
+                ? TopicRules.unknownTopicId(id)
+                : Refusal.of(ErrorCode.REPLICA_NOT_HERE, "this node does not know the topic with id " + id);
+    }
+
+    /** As in Kafka, the result ignores what the cluster's ACLs imply for a topic. */
+    @Override
+    public Set<Operation> authorizedOperations(Caller caller, Resource resource) {
+        Set<Operation> allowed = EnumSet.copyOf(resource.operations());
+        if (restricts(caller)) {
+            MetadataImage image = images.get();
+            allowed.removeIf(operation -> !isAllowing(Action.of(new Permission(operation, resource), image)
+                    .flatMap(action -> action.decideAlone(Subject.of(caller), index(image)))));
+        }
+        return allowed;
+    }
+
+    /**
+     * Tells how the mode {@code enforce} decides, and why.
+     *
+     * @throws IllegalArgumentException if the operation or the resource type is missing
+     */
+    public ExplainAccessResponse explain(ExplainAccessRequest request) {
+        Action action = action(request.getOperation(), request.getResourceType(), request.getResourceName());
+        var response = ExplainAccessResponse.newBuilder().setMode(SecurityProtos.toProto(mode.get()));
+        if (superusers.contains(request.getPrincipal())) {
+            return response.setAllowed(true).setSuperuser(true).build();
+        }
+        Optional<Acl> rule = action.decide(Subject.of(request.getPrincipal(), request.getHost()), index(images.get()));
+        rule.map(SecurityProtos::toProto).ifPresent(response::setRule);
+        return response.setAllowed(isAllowing(rule))
+                .setHint(isAllowing(rule) ? "" : AclTexts.remedy(request.getPrincipal(), action, rule))
+                .build();
+    }
+
+    /** An operator or a node that writes {@code *} means all resources of the type. */
+    private static Action action(Enum<?> operation, Enum<?> type, String name) {
+        Action action = Action.of(
+                SecurityProtos.convert(operation, Acl.Operation.class),
+                SecurityProtos.convert(type, ResourceType.class),
+                name);
+        return action.looksLikeWildcard()
+                ? new Action(action.operation(), action.type(), name, Action.Scope.ALL)
+                : action;
+    }
+
+    /** Returns what this node has seen in the mode {@code observe}, without the permissions granted since. */
+    public NodeSecurityStatus.Builder observed() {
+        AclIndex index = index(images.get());
+        return observations.report(seen -> isAllowing(decide(seen, index)));
+    }
+
+    private static Optional<Acl> decide(Observation seen, AclIndex index) {
+        Subject subject = Subject.of(seen.getPrincipal(), seen.getAddress());
+        Action action = action(seen.getOperation(), seen.getResourceType(), seen.getResourceName());
+        // IdempotentWrite is how Observations records the need to write to any topic.
+        return (action.operation() == Acl.Operation.IDEMPOTENT_WRITE
+                        ? new Action(Acl.Operation.WRITE, ResourceType.TOPIC, Acl.WILDCARD, Action.Scope.ANY)
+                        : action)
+                .decide(subject, index);
+    }
+
+    /**
+     * Returns the ACLs that would allow what nodes have observed. It leaves out what an ACL denies on purpose, and what
+     * another of the suggested ACLs includes.
+     */
+    public NavigableSet<Acl> suggest(Collection<Observation> observed) {
+        NavigableSet<Acl> suggested = new TreeSet<>();
+        Collection<Acl> existing = images.get().access().acls();
+        for (boolean includedInOthers : new boolean[] {false, true}) {
+            List<Acl> acls = new ArrayList<>(existing);
+            acls.addAll(suggested);
+            var index = new AclIndex(acls);
+            observed.stream()
+                    .filter(seen -> isIncludedInOthers(seen) == includedInOthers
+                            && decide(seen, index).isEmpty())
+                    .map(AclAuthorizer::allowing)
+                    .filter(acl -> AccessRules.check(acl).isEmpty())
+                    .forEach(suggested::add);
+        }
+        return suggested;
+    }
+
+    private static boolean isIncludedInOthers(Observation seen) {
+        return switch (seen.getOperation()) {
+            case DESCRIBE, DESCRIBE_CONFIGS, IDEMPOTENT_WRITE -> true;
+            default -> false;
+        };
+    }
+
+    private static Acl allowing(Observation seen) {
+        Action action = action(seen.getOperation(), seen.getResourceType(), seen.getResourceName());
+        return new Acl(
+                seen.getPrincipal(),
+                Acl.WILDCARD,
+                action.operation(),
+                Acl.PermissionType.ALLOW,
+                action.type(),
+                action.name(),
+                Acl.PatternType.LITERAL);
+    }
+
+    /**
+     * Returns the index of an image's ACLs. The first check after a change builds it, so a check never combines new
+     * topics with old ACLs, and never sees half a change.
+     */
+    @SuppressWarnings("ReferenceEquality") // Images share one collection until an ACL changes.
+    private AclIndex index(MetadataImage image) {
+        Collection<Acl> acls = image.access().acls();
+        Indexed known = indexed;
+        if (known.acls() == acls) {
+            return known.index();
+        }
+        synchronized (this) {
+            if (indexed.acls() != acls) {
+                indexed = new Indexed(acls, new AclIndex(acls));
+            }
+            return indexed.index();
+        }
+    }
+}
