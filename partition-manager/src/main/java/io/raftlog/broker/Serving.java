@@ -334,7 +334,13 @@ record Serving(
                         config.timing().groups(),
                         System::nanoTime),
                 new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, clock),
-                new SecurityHandler(metadata, securityPeers, node.security()::mode, node.authorizer(), node.audit()),
+                new SecurityHandler(
+                        metadata,
+                        securityPeers,
+                        node.security().hasKeys(),
+                        node.security()::mode,
+                        node.authorizer(),
+                        node.audit()),
                 new SecurityStatusHandler(metadata, securityPeers, node.authorizer()));
     }
 

@@ -32,6 +32,7 @@ public final class KafkaBroker implements AutoCloseable {
 
     private final Path directory;
     private final int port;
+    private final int saslPort;
     private Process process;
 
     /**
@@ -42,13 +43,15 @@ public final class KafkaBroker implements AutoCloseable {
      */
     public KafkaBroker(Path directory, Map<String, String> overrides) throws IOException {
         this.directory = Files.createDirectories(directory);
-        List<Integer> ports = freePorts(2);
+        List<Integer> ports = freePorts(3);
         this.port = ports.get(0);
+        this.saslPort = ports.get(2);
         String controller = "127.0.0.1:" + ports.get(1);
+        String sasl = overrides.containsKey("sasl.enabled.mechanisms") ? ",SASL_PLAINTEXT://" + saslAddress() : "";
         var config = new Properties();
         config.put("process.roles", "broker,controller");
         config.put("node.id", "1");
-        config.put("listeners", "PLAINTEXT://" + address() + ",CONTROLLER://" + controller);
+        config.put("listeners", "PLAINTEXT://" + address() + ",CONTROLLER://" + controller + sasl);
         config.put("controller.listener.names", "CONTROLLER");
         config.put("controller.quorum.voters", "1@" + controller);
         config.put("log.dirs", directory.resolve("data").toString());
@@ -99,6 +102,11 @@ public final class KafkaBroker implements AutoCloseable {
     /** The broker's address, for {@code bootstrap.servers}. */
     public String address() {
         return "127.0.0.1:" + port;
+    }
+
+    /** The address of a second listener, with SASL. It exists only if {@code sasl.enabled.mechanisms} is set. */
+    public String saslAddress() {
+        return "127.0.0.1:" + saslPort;
     }
 
     /** Shuts the broker down cleanly, and starts it again with the same data and ports. */

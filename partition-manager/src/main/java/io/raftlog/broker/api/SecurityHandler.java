@@ -47,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class SecurityHandler {
     private final MetadataAccess metadata;
     private final SecurityPeers peers;
+    private final boolean hasKeys;
     private final Supplier<SecurityMode> modeInForce;
     private final Authorizer authorizer;
     private final Audit audit;
@@ -55,14 +56,21 @@ public final class SecurityHandler {
     public SecurityHandler(
             MetadataAccess metadata,
             SecurityPeers peers,
+            boolean hasKeys,
             Supplier<SecurityMode> modeInForce,
             Authorizer authorizer,
             Audit audit) {
         this.metadata = metadata;
         this.peers = peers;
+        this.hasKeys = hasKeys;
         this.modeInForce = modeInForce;
         this.authorizer = authorizer;
         this.audit = audit;
+    }
+
+    /** Whether this node has keys, without which it cannot enforce anything. */
+    public boolean hasKeys() {
+        return hasKeys;
     }
 
     /** Returns a state that includes every change that was committed before this call. */

@@ -210,7 +210,12 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 new GroupHandler(NODE, groups, transactions, metadata, leaderQueries, GROUP_SETTINGS, () -> 0),
                 new TransactionHandler(transactions, () -> groups.epoch(), metadata, clock),
                 new SecurityHandler(
-                        metadata, peers, () -> images.latest().access().mode(), Authorizer.ALLOW_ALL, Audit.NONE),
+                        metadata,
+                        peers,
+                        /* hasKeys= */ false,
+                        () -> images.latest().access().mode(),
+                        Authorizer.ALLOW_ALL,
+                        Audit.NONE),
                 new SecurityStatusHandler(metadata, peers, Authorizer.ALLOW_ALL));
     }
 

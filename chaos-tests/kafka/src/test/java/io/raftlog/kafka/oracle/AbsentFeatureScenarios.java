@@ -41,8 +41,8 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Requests for features that raftlog lacks: ACLs, users, delegation tokens, quotas and share groups. None of them
- * changes Kafka's state.
+ * Requests for features that raftlog lacks, and for security on a cluster without keys. None of them changes Kafka's
+ * state. {@link AclComparisonTest} compares a secured cluster.
  */
 final class AbsentFeatureScenarios {
     private AbsentFeatureScenarios() {}

@@ -6,9 +6,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import javax.net.SocketFactory;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
@@ -53,24 +55,27 @@ abstract class Broker implements AutoCloseable {
      */
     private static final String OWN_NAME = Session.prefix(0) + "oracle";
 
-    final String address;
-    private final Connection control;
+    static final Map<String, String> KAFKA_SETTINGS = Map.ofEntries(
+            Map.entry("transaction.max.timeout.ms", "3600000"),
+            // Effectively disable retention, because it would make the scenarios nondeterministic.
+            Map.entry("offsets.retention.check.interval.ms", "86400000"),
+            Map.entry("log.retention.check.interval.ms", "86400000"),
+            Map.entry("log.initial.task.delay.ms", "86400000"));
 
-    private Broker(String address) {
+    final String address;
+    final Connection control;
+
+    private Broker(String address, SocketFactory sockets) {
         this.address = address;
-        this.control = new Connection(address, call -> {});
+        this.control = new Connection(address, sockets, call -> {});
     }
 
     static Broker kafka(Path directory) throws IOException {
-        var kafka = new KafkaBroker(
-                directory,
-                Map.ofEntries(
-                        Map.entry("transaction.max.timeout.ms", "3600000"),
-                        // Effectively disable retention, because it would make the scenarios nondeterministic.
-                        Map.entry("offsets.retention.check.interval.ms", "86400000"),
-                        Map.entry("log.retention.check.interval.ms", "86400000"),
-                        Map.entry("log.initial.task.delay.ms", "86400000")));
-        return new Broker(kafka.address()) {
+        return kafka(new KafkaBroker(directory, KAFKA_SETTINGS));
+    }
+
+    static Broker kafka(KafkaBroker kafka) {
+        return new Broker(kafka.address(), SocketFactory.getDefault()) {
             private long barriers;
 
             @Override
@@ -97,16 +102,22 @@ abstract class Broker implements AutoCloseable {
     }
 
     static Broker raftlog(Path directory) {
+        return raftlog(directory, Map.of(), SocketFactory.getDefault());
+    }
+
+    /** @param sockets connects as a user who may do everything */
+    static Broker raftlog(Path directory, Map<String, String> settings, SocketFactory sockets) {
+        var config = new HashMap<>(settings);
+        config.put("default.partitions", "1");
+        config.put("group.initial.rebalance.delay.ms", "0");
         var cluster = LocalCluster.create(
                 directory,
                 LocalCluster.Layout.DEFAULT
                         .withNodes(1)
                         .withFirstPort(25_000 + (int) (ProcessHandle.current().pid() % 90) * 10)
-                        .withConfig(Map.ofEntries(
-                                Map.entry("default.partitions", "1"),
-                                Map.entry("group.initial.rebalance.delay.ms", "0"))));
+                        .withConfig(config));
         cluster.start(Duration.ofMinutes(3), ready -> {});
-        return new Broker(cluster.kafkaServers()) {
+        return new Broker(cluster.kafkaServers(), sockets) {
             @Override
             void restartProcess() {
                 cluster.restart(1, Duration.ofMinutes(3), ready -> {});

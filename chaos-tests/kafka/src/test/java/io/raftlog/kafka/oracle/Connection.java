@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.Consumer;
+import javax.net.SocketFactory;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -63,6 +64,7 @@ final class Connection implements AutoCloseable {
     }
 
     private final String address;
+    private final SocketFactory sockets;
     private final Consumer<Call<?>> observer;
     private final ByteArrayOutputStream unsent = new ByteArrayOutputStream();
     private final Queue<Call<?>> inFlight = new ArrayDeque<>();
@@ -71,7 +73,12 @@ final class Connection implements AutoCloseable {
 
     /** @param observer called for each request that is queued */
     Connection(String address, Consumer<Call<?>> observer) {
+        this(address, SocketFactory.getDefault(), observer);
+    }
+
+    Connection(String address, SocketFactory sockets, Consumer<Call<?>> observer) {
         this.address = address;
+        this.sockets = sockets;
         this.observer = observer;
     }
 
@@ -108,7 +115,7 @@ final class Connection implements AutoCloseable {
         }
         try {
             if (socket == null) {
-                socket = new Socket(Utils.getHost(address), Utils.getPort(address));
+                socket = sockets.createSocket(Utils.getHost(address), Utils.getPort(address));
                 socket.setTcpNoDelay(true);
                 socket.setSoTimeout((int) TIMEOUT.toMillis());
             }

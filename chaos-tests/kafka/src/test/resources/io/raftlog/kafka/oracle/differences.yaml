@@ -304,14 +304,34 @@
   matches:
     - {api: DescribeLogDirs, field: 'results\[#0].(logDir|usableBytes)'}
 
-- subject: SASL, TLS, ACLs, quotas, share groups, client metrics
+- subject: share groups, client metrics, delegation tokens, Kerberos
   kafka: supports them
-  raftlog: responds like a Kafka broker with these features disabled, and rejects changes to quotas or credentials
-  reason: not built yet
+  raftlog: responds like a Kafka broker with these features disabled
+  reason: not built
   matches:
     - {api: '.*Share.*', field: '(.*\.)?errorCode', raftlog: UNSUPPORTED_VERSION}
-    - {api: AlterClientQuotas, field: 'entries\[#0].errorCode', kafka: NONE, raftlog: INVALID_REQUEST}
-    - {api: AlterUserScramCredentials, field: 'results\[a].errorCode', raftlog: UNSUPPORTED_SASL_MECHANISM}
+
+# Security
+
+- subject: quotas
+  kafka: also has `request_percentage`, `controller_mutation_rate` and quotas for IP addresses
+  raftlog: has `producer_byte_rate` and `consumer_byte_rate`, and refuses the others by name
+  reason: each user has a share of a node's [budgets](design/budgets.md) instead
+
+- subject: names in lists
+  kafka: shows all groups, log directories, reassignments, elections and config resources to a user with a permission on the cluster, and the topics of a classic group to anyone who may describe the group
+  raftlog: leaves out every topic and group that the user may not describe
+  reason: a name can be a secret ([design](design/security.md#permissions-on-kafkas-port))
+
+- subject: a batch without a transaction that has the producer id of a transactional producer, or a transactional id of the SDK
+  kafka: needs only Write on the topic, or on the id
+  raftlog: also needs Write on the transactional id that owns the producer id, or Read on the SDK member's group
+  reason: otherwise one user could fence the producer of another
+
+- subject: ClusterAction on the cluster
+  kafka: allows replica fetches, `OffsetForLeaderEpoch` and `WriteTxnMarkers`
+  raftlog: allows nothing
+  reason: nodes are no users
 
 # Groups
 

@@ -9,7 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.ApiError;
 
 /** Translates failures for administrative requests, whose entries succeed or fail independently. */
@@ -28,6 +30,18 @@ final class ApiResults {
         return CompletableFuture.completedFuture(action)
                 .thenCompose(Supplier::get)
                 .exceptionally(failure -> failed.apply(error(failure)));
+    }
+
+    /** Runs the action for a whole request. If it fails, the result is Kafka's error response to the request. */
+    static CompletableFuture<ApiMessage> attempt(
+            AbstractRequest request, Supplier<CompletableFuture<ApiMessage>> action) {
+        return attempt(
+                action, error -> request.getErrorResponse(error.exception()).data());
+    }
+
+    /** Runs the action for one entry of a request, and returns its error or {@code NONE}. */
+    static CompletableFuture<ApiError> errorOf(Supplier<CompletableFuture<?>> action) {
+        return attempt(() -> action.get().thenApply(done -> ApiError.NONE), error -> error);
     }
 
     /**

@@ -62,6 +62,9 @@ final class BulkRequest {
                     CREATE_TOPICS,
                     CREATE_PARTITIONS,
                     DELETE_TOPICS,
+                    CREATE_ACLS,
+                    ALTER_USER_SCRAM_CREDENTIALS,
+                    ALTER_CLIENT_QUOTAS,
                     ALTER_PARTITION_REASSIGNMENTS -> INLINE_ADMIN_ENTRIES;
             default -> INLINE_ENTRIES;
         };

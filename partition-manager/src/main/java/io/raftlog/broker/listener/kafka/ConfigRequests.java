@@ -299,10 +299,7 @@ final class ConfigRequests {
             return CompletableFuture.completedFuture(
                     new ApiError(Errors.INVALID_REQUEST, "the request names this resource more than once"));
         }
-        return ApiResults.attempt(
-                () -> authorize(resource, ALTER_CONFIGS, access)
-                        .alter(access.caller(), resource.name(), change.get(), validateOnly, metadata)
-                        .thenApply(done -> ApiError.NONE),
-                error -> error);
+        return ApiResults.errorOf(() -> authorize(resource, ALTER_CONFIGS, access)
+                .alter(access.caller(), resource.name(), change.get(), validateOnly, metadata));
     }
 }

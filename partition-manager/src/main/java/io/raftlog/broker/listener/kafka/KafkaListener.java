@@ -85,6 +85,9 @@ public final class KafkaListener implements AutoCloseable {
         new ElectionRequests(backend).serveIn(apis);
         new ActiveProducerRequests(backend).serveIn(apis);
         new QuorumRequests(backend, clock).serveIn(apis);
+        new AclRequests(backend).serveIn(apis);
+        new CredentialRequests(backend).serveIn(apis);
+        new QuotaRequests(backend).serveIn(apis);
         AbsentFeatures.serveIn(apis);
         return apis;
     }

@@ -1,0 +1,193 @@
+package io.raftlog.broker.listener.kafka;
+
+import static org.apache.kafka.common.quota.ClientQuotaEntity.CLIENT_ID;
+import static org.apache.kafka.common.quota.ClientQuotaEntity.IP;
+import static org.apache.kafka.common.quota.ClientQuotaEntity.USER;
+
+import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.api.SecurityHandler;
+import io.raftlog.broker.group.hosted.CallerPrincipal;
+import io.raftlog.model.Quota;
+import io.raftlog.model.QuotaEntity;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData.OpData;
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData.ComponentData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData.ValueData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.requests.AlterClientQuotasRequest;
+import org.apache.kafka.common.requests.DescribeClientQuotasRequest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles DescribeClientQuotas and AlterClientQuotas (KIP-546). In Kafka's protocol, an entity's null name stands for the
+ * default.
+ *
+ * <p>Thread-safe.
+ */
+final class QuotaRequests {
+    private static final String PRODUCE = "producer_byte_rate";
+    private static final String CONSUME = "consumer_byte_rate";
+
+    private final SecurityHandler security;
+
+    QuotaRequests(KafkaBackend backend) {
+        this.security = backend.handlers().security();
+    }
+
+    void serveIn(KafkaApis apis) {
+        apis.<DescribeClientQuotasRequest>serve(
+                ApiKeys.DESCRIBE_CLIENT_QUOTAS,
+                (context, request) -> ApiResults.attempt(request, () -> describe(request.data())));
+        apis.<AlterClientQuotasRequest>serve(
+                ApiKeys.ALTER_CLIENT_QUOTAS,
+                (context, request) -> alter(CallerPrincipal.callerOf(context), request.data()));
+    }
+
+    private CompletableFuture<ApiMessage> describe(DescribeClientQuotasRequestData request) {
+        validate(request.components());
+        return security.read()
+                .thenApply(image -> new DescribeClientQuotasResponseData()
+                        .setEntries(image.quotas().values().stream()
+                                .map(QuotaRequests::entry)
+                                .filter(entry -> matches(entry.entity(), request))
+                                .toList()));
+    }
+
+    private static void validate(List<ComponentData> components) {
+        Set<String> types = new HashSet<>();
+        for (ComponentData component : components) {
+            String type = component.entityType();
+            require(!type.isEmpty() && types.add(type), "an entity type is empty or repeated");
+            if (!ClientQuotaEntity.isValidEntityType(type)) {
+                throw new UnsupportedVersionException("unknown entity type " + type);
+            }
+            require(
+                    switch (component.matchType()) {
+                        case DescribeClientQuotasRequest.MATCH_TYPE_EXACT -> component.match() != null;
+                        case DescribeClientQuotasRequest.MATCH_TYPE_DEFAULT,
+                                DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED -> component.match() == null;
+                        default -> false;
+                    },
+                    "the match type is unknown, or does not fit the name to match");
+        }
+        require(!types.contains(IP) || types.size() == 1, "an IP address cannot be combined with a user or client id");
+    }
+
+    private static boolean matches(
+            List<DescribeClientQuotasResponseData.EntityData> entity, DescribeClientQuotasRequestData request) {
+        return (!request.strict() || entity.size() == request.components().size())
+                && request.components().stream()
+                        .allMatch(component -> entity.stream()
+                                .anyMatch(part -> part.entityType().equals(component.entityType())
+                                        && (component.matchType() == DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED
+                                                || Objects.equals(part.entityName(), component.match()))));
+    }
+
+    private static DescribeClientQuotasResponseData.EntryData entry(Quota quota) {
+        return new DescribeClientQuotasResponseData.EntryData()
+                .setEntity(Stream.concat(
+                                part(USER, quota.entity().user()),
+                                part(CLIENT_ID, quota.entity().clientId()))
+                        .toList())
+                .setValues(Stream.of(
+                                new ValueData().setKey(PRODUCE).setValue((double) quota.producerByteRate()),
+                                new ValueData().setKey(CONSUME).setValue((double) quota.consumerByteRate()))
+                        .filter(rate -> rate.value() > 0)
+                        .toList());
+    }
+
+    private static Stream<DescribeClientQuotasResponseData.EntityData> part(String type, @Nullable String name) {
+        return Stream.ofNullable(name)
+                .map(present -> new DescribeClientQuotasResponseData.EntityData()
+                        .setEntityType(type)
+                        .setEntityName(present.equals(QuotaEntity.DEFAULT) ? null : present));
+    }
+
+    private CompletableFuture<AlterClientQuotasResponseData> alter(
+            Caller caller, AlterClientQuotasRequestData request) {
+        Function<AlterClientQuotasRequestData.EntryData, String> key =
+                entry -> entry.entity().stream().map(Object::toString).sorted().collect(Collectors.joining());
+        Set<String> duplicates = Duplicates.of(request.entries(), key);
+        return ApiResults.forEach(
+                        request.entries(),
+                        entry -> ApiResults.errorOf(() -> {
+                                    require(
+                                            !duplicates.contains(key.apply(entry)),
+                                            "the request names this entity more than once");
+                                    Map<String, OptionalLong> rates = rates(entry.ops());
+                                    return security.alterQuota(
+                                            caller,
+                                            entity(entry.entity()),
+                                            rates.getOrDefault(PRODUCE, OptionalLong.empty()),
+                                            rates.getOrDefault(CONSUME, OptionalLong.empty()),
+                                            request.validateOnly());
+                                })
+                                .thenApply(error -> new AlterClientQuotasResponseData.EntryData()
+                                        .setErrorCode(error.error().code())
+                                        .setErrorMessage(error.message())
+                                        .setEntity(entry.entity().stream()
+                                                .map(part -> new AlterClientQuotasResponseData.EntityData()
+                                                        .setEntityType(part.entityType())
+                                                        .setEntityName(part.entityName()))
+                                                .toList())))
+                .thenApply(new AlterClientQuotasResponseData()::setEntries);
+    }
+
+    private static QuotaEntity entity(List<AlterClientQuotasRequestData.EntityData> parts) {
+        Map<String, String> names = new HashMap<>();
+        for (AlterClientQuotasRequestData.EntityData part : parts) {
+            String type = part.entityType();
+            require(
+                    type.equals(USER) || type.equals(CLIENT_ID),
+                    "raftlog has quotas for users and client ids, not for " + type);
+            require(!QuotaEntity.DEFAULT.equals(part.entityName()), "the name of the " + type + " is empty");
+            names.put(type, Objects.requireNonNullElse(part.entityName(), QuotaEntity.DEFAULT));
+        }
+        return new QuotaEntity(names.get(USER), names.get(CLIENT_ID));
+    }
+
+    /** Returns the new rates by key, with 0 for one that is removed. */
+    private static Map<String, OptionalLong> rates(List<OpData> operations) {
+        Map<String, OptionalLong> rates = new HashMap<>();
+        for (OpData operation : operations) {
+            String key = operation.key();
+            double value = operation.value();
+            if (!operation.remove()) {
+                require(
+                        key.equals(PRODUCE) || key.equals(CONSUME),
+                        "raftlog has the quotas " + PRODUCE + " and " + CONSUME + ", not " + key);
+                require(
+                        value > 0 && value <= (double) Long.MAX_VALUE && value == Math.rint(value),
+                        key + " must be a whole number above 0");
+            }
+            require(
+                    rates.put(key, OptionalLong.of(operation.remove() ? 0 : (long) value)) == null,
+                    key + " is repeated");
+        }
+        return rates;
+    }
+
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new InvalidRequestException(message);
+        }
+    }
+}
