@@ -111,7 +111,7 @@ public final class PemFile {
         return List.copyOf(keys);
     }
 
-    static String encode(List<X509Certificate> certificates) {
+    public static String encode(List<X509Certificate> certificates) {
         var text = new StringBuilder();
         for (X509Certificate certificate : certificates) {
             try {

@@ -128,6 +128,7 @@ class ArchitectureRules {
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.fault.hostile..",
                         "io.raftlog.tools.bench.kafka..",
+                        "io.raftlog.tools.kafka..",
                         "io.raftlog.verify.kafka..")
                 .and()
                 .doNotHaveFullyQualifiedName("io.raftlog.broker.config.GroupSettings")

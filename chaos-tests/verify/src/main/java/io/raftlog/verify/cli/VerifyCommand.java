@@ -229,7 +229,7 @@ public final class VerifyCommand extends Subcommand {
             throw localClusterOnly("--secure");
         }
         ClientLibrary clients = client == WorkloadClient.KAFKA
-                ? new KafkaLibrary(bootstrapServers(), groupProtocol(runSeed))
+                ? new KafkaLibrary(bootstrapServers(), groupProtocol(runSeed), kafkaSettings())
                 : new RaftlogLibrary(clientConfig());
         String topic = "verify-" + runSeed + "-" + System.currentTimeMillis();
         VerifyPlan plan = new VerifyPlan(

@@ -15,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
@@ -62,7 +61,9 @@ public final class Main {
     private static void requireDecodable(Stdio stdio, String... arguments) {
         Stream<String> settings = stdio.environment().entrySet().stream()
                 .filter(each -> each.getKey().startsWith("RAFTLOG_"))
-                .map(Map.Entry::getValue);
+                .map(each -> each.getKey().contains("PASSWORD")
+                        ? each.getValue().replaceAll("[^\uFFFD]", "*")
+                        : each.getValue());
         Stream.of(Stream.of(arguments), settings, Stream.of(stdio.directory().toString()))
                 .flatMap(each -> each)
                 .filter(each -> each.indexOf('\uFFFD') >= 0)

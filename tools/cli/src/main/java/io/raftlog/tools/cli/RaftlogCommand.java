@@ -20,7 +20,12 @@ import io.raftlog.tools.cli.records.ProduceCommand;
 import io.raftlog.tools.cli.reference.ConfigCommand;
 import io.raftlog.tools.cli.reference.ExplainCommand;
 import io.raftlog.tools.cli.reference.VersionCommand;
+import io.raftlog.tools.cli.security.AclCommand;
+import io.raftlog.tools.cli.security.ProfileCommand;
+import io.raftlog.tools.cli.security.QuotaCommand;
 import io.raftlog.tools.cli.security.SecurityCommand;
+import io.raftlog.tools.cli.security.UserCommand;
+import io.raftlog.tools.cli.security.WhoAmICommand;
 import io.raftlog.tools.cli.topic.TopicCommand;
 import io.raftlog.tools.cli.transaction.TransactionCommand;
 import java.util.ArrayList;
@@ -42,7 +47,8 @@ import picocli.CommandLine.Mixin;
             "  raftlog local start                  a cluster of your own, on this machine",
             "  raftlog topic create orders          then: raftlog produce orders, raftlog consume orders",
             "",
-            "Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 unavailable or timed out, 5 check failed, 130 interrupted."
+            "Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 unavailable or timed out, 5 check failed, 6 denied,",
+            "130 interrupted."
         })
 final class RaftlogCommand implements Subcommand.Root {
     private final Stdio stdio;
@@ -68,6 +74,11 @@ final class RaftlogCommand implements Subcommand.Root {
                 NodeCommand.class,
                 PartitionCommand.class,
                 SecurityCommand.class,
+                UserCommand.class,
+                AclCommand.class,
+                QuotaCommand.class,
+                ProfileCommand.class,
+                WhoAmICommand.class,
                 BackupCommand.class,
                 RestoreCommand.class,
                 BenchCommand.class));

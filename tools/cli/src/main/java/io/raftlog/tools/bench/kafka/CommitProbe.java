@@ -1,6 +1,7 @@
 package io.raftlog.tools.bench.kafka;
 
 import io.raftlog.tools.bench.Latency;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -14,22 +15,24 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * Measures the offset commit latency of a consumer group that takes no part in the transactions.
- *
- * @param topic any existing topic
  */
-record CommitProbe(String servers, String topic) {
+final class CommitProbe {
+    private final Map<String, Object> settings;
+    private final String topic;
+
+    /** @param topic any existing topic */
+    CommitProbe(Map<String, Object> connection, String topic) {
+        this.settings = new HashMap<>(connection);
+        this.topic = topic;
+        settings.put(ConsumerConfig.GROUP_ID_CONFIG, "bench-commits");
+        settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
+    }
+
     /**
      * Commits offsets in a loop until {@code stopped} is true, and returns the latencies. Measures at least one commit.
      */
     Latency runUntil(BooleanSupplier stopped) {
         Histogram latencies = Latency.newHistogram();
-        Map<String, Object> settings = Map.of(
-                ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG,
-                servers,
-                ConsumerConfig.GROUP_ID_CONFIG,
-                "bench-commits",
-                ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
-                false);
         TopicPartition partition = new TopicPartition(topic, 0);
         Map<TopicPartition, OffsetAndMetadata> offset = Map.of(partition, new OffsetAndMetadata(0));
         try (Consumer<byte[], byte[]> consumer =

@@ -78,17 +78,17 @@ public final class TransactionBench {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration BASELINE_DURATION = Duration.ofSeconds(5);
 
-    private final String servers;
+    private final Map<String, Object> connection;
     private final Parameters parameters;
     private final byte[] value;
 
     /**
      * Creates the benchmark.
      *
-     * @param servers the bootstrap servers, as HOST:PORT separated by commas
+     * @param connection the settings that all clients share: the bootstrap servers, TLS and the login
      */
-    public TransactionBench(String servers, Parameters parameters) {
-        this.servers = servers;
+    public TransactionBench(Map<String, Object> connection, Parameters parameters) {
+        this.connection = Map.copyOf(connection);
         this.parameters = parameters;
         this.value = new byte[parameters.size()];
         new Random(SEED).nextBytes(value);
@@ -100,9 +100,9 @@ public final class TransactionBench {
      * @param createWith the partition count for a new topic; if empty, the topic must exist
      * @throws IOException if the topic does not exist, or the cluster does not respond
      */
-    public static int partitions(String servers, String topic, OptionalInt createWith)
+    public static int partitions(Map<String, Object> connection, String topic, OptionalInt createWith)
             throws IOException, InterruptedException {
-        try (Admin admin = Admin.create(Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, servers))) {
+        try (Admin admin = Admin.create(connection)) {
             boolean exists = admin.listTopics()
                     .names()
                     .get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -125,6 +125,7 @@ public final class TransactionBench {
                     .partitions()
                     .size();
         } catch (ExecutionException | TimeoutException | KafkaException e) {
+            Object servers = connection.get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG);
             throw new IOException("topic " + topic + " at " + servers + ": " + e.getMessage(), e);
         }
     }
@@ -138,7 +139,7 @@ public final class TransactionBench {
     public Result run(LongConsumer progress) throws InterruptedException, ExecutionException {
         List<Producer<byte[], byte[]>> producers = new ArrayList<>();
         ExecutorService threads = Executors.newFixedThreadPool(parameters.producers() + 1);
-        CommitProbe commits = new CommitProbe(servers, parameters.topic());
+        CommitProbe commits = new CommitProbe(connection, parameters.topic());
         AtomicBoolean stopped = new AtomicBoolean();
         try {
             for (int i = 0; i < parameters.producers(); i++) {
@@ -178,8 +179,7 @@ public final class TransactionBench {
     }
 
     private Producer<byte[], byte[]> producer(int number) {
-        Map<String, Object> settings = new HashMap<>();
-        settings.put(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, servers);
+        Map<String, Object> settings = new HashMap<>(connection);
         settings.put(ProducerConfig.TRANSACTIONAL_ID_CONFIG, parameters.topic() + "-" + number);
         // The commit flushes the records, so lingering gains nothing.
         settings.put(ProducerConfig.LINGER_MS_CONFIG, 0);

@@ -7,8 +7,10 @@ import io.raftlog.tools.cli.command.Size;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -52,7 +54,9 @@ final class BenchTransactions extends BenchSubcommand {
     @Override
     protected ExitCode run() throws Exception {
         String servers = kafkaServers();
-        TransactionBench.Parameters parameters = parameters(servers);
+        Map<String, Object> connection = new HashMap<>(kafkaSettings());
+        connection.put("bootstrap.servers", servers);
+        TransactionBench.Parameters parameters = parameters(connection);
         banner(List.of(
                 "topic " + parameters.topic(),
                 Units.plural(parameters.partitions(), "partition"),
@@ -62,7 +66,7 @@ final class BenchTransactions extends BenchSubcommand {
                 "warm-up " + Units.count(parameters.warmUp())));
         TransactionBench.Result result;
         try (Progress progress = Progress.of(stdio(), "transactions", "committed", transactions)) {
-            result = new TransactionBench(servers, parameters).run(progress::at);
+            result = new TransactionBench(connection, parameters).run(progress::at);
         } catch (ExecutionException e) {
             throw CommandFailure.failed("a transaction failed: " + e.getCause());
         }
@@ -78,11 +82,11 @@ final class BenchTransactions extends BenchSubcommand {
         return ExitCode.OK;
     }
 
-    private TransactionBench.Parameters parameters(String servers) throws InterruptedException {
+    private TransactionBench.Parameters parameters(Map<String, Object> connection) throws InterruptedException {
         try {
             return new TransactionBench.Parameters(
                     topicName(),
-                    TransactionBench.partitions(servers, topicName(), partitionCount()),
+                    TransactionBench.partitions(connection, topicName(), partitionCount()),
                     producers,
                     transactions,
                     records,

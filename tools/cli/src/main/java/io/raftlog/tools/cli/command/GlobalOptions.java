@@ -8,14 +8,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /** The options that all commands accept, before or after the command name. */
-public final class GlobalOptions {
+public final class GlobalOptions extends LoginOptions {
     @Option(
             names = {"-b", "--bootstrap-server"},
             paramLabel = "HOST:PORT,..",
             scope = ScopeType.INHERIT,
             order = 900,
             description = "Nodes of the cluster. Default: $RAFTLOG_BOOTSTRAP, else the local cluster in this directory,"
-                    + " else the cluster of this machine's node.")
+                    + " else the profile in use, else the cluster of this machine's node.")
     public @Nullable String bootstrapServers;
 
     @Option(

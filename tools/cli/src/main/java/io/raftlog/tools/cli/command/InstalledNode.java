@@ -2,14 +2,16 @@ package io.raftlog.tools.cli.command;
 
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
-import io.raftlog.client.ClientConfig;
+import io.raftlog.client.Profile;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.tls.TlsFiles;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,19 +51,71 @@ public record InstalledNode(@Nullable Path file, Map<String, String> environment
     }
 
     /**
-     * Returns the addresses of this node and of the other founding nodes, so that commands work while this node is
+     * Returns the node's keys, and the addresses of this node and of the other founding nodes, so that commands work while this node is
      * down. Only the Raft ports of the other nodes are known. Their client ports are guessed, assuming the same
      * difference between Raft port and client port as on this node. If a guessed port belongs to another cluster, the
      * check of the cluster id rejects the connection.
      */
-    public ClientConfig clientConfig() {
+    public Profile profile() {
         NodeConfig config = config();
         NodeAddress own = connectable(config.addresses().listen());
         int distance = config.addresses().raftAdvertised().port() - own.port();
         Stream<NodeAddress> others = config.otherFounders().stream()
                 .filter(raft -> raft.port() - distance > 0 && raft.port() - distance <= 0xFFFF)
                 .map(raft -> new NodeAddress(raft.host(), raft.port() - distance));
-        return ClientConfig.of(Stream.concat(Stream.of(own), others).toList()).withClusterId(config.clusterId());
+        // A certificate from another CA does not name the loopback address.
+        NodeAddress first = foreignCertificate(config).isPresent()
+                ? config.addresses().clients().get(0).advertised().orElse(own)
+                : own;
+        return keys(config)
+                .with(Profile.Key.BOOTSTRAP_SERVERS, joined(Stream.concat(Stream.of(first), others)))
+                .with(Profile.Key.CLUSTER_ID, config.clusterId());
+    }
+
+    private static String joined(Stream<NodeAddress> addresses) {
+        return addresses.map(String::valueOf).collect(Collectors.joining(","));
+    }
+
+    /**
+     * Returns the node's keys if the address is on this machine or on a founding node. Another cluster, or one that
+     * this user cannot tell from another, gets no keys.
+     */
+    Profile keysFor(NodeAddress address) {
+        try {
+            NodeConfig config = NodeConfig.load(file, environment, Map.of());
+            boolean isOurs = Stream.concat(
+                            config.hosts().stream(),
+                            config.otherFounders().stream().map(NodeAddress::host))
+                    .anyMatch(address.host()::equals);
+            return isOurs || isLoopback(address) ? keys(config) : Profile.EMPTY;
+        } catch (NodeStartException unreadable) {
+            return Profile.EMPTY;
+        }
+    }
+
+    static boolean isLoopback(NodeAddress address) {
+        return Set.of("localhost", "127.0.0.1", "::1").contains(address.host());
+    }
+
+    /** Returns {@code cluster.pem}, and what to trust if the node shows clients a certificate from another CA. */
+    public static Profile keys(NodeConfig config) {
+        return Profile.EMPTY
+                .with(
+                        Profile.Key.SECURITY_FILE,
+                        config.tls().files().flatMap(TlsFiles::authority).orElse(null))
+                .with(Profile.Key.TLS_CA, foreignCertificate(config).orElse(null));
+    }
+
+    /**
+     * Returns the file that vouches for the certificate of the client ports, unless that is {@code cluster.pem}. The
+     * configuration does not name the CA of {@code tls.certificate}, so the certificates in that file are trusted.
+     */
+    private static Optional<Path> foreignCertificate(NodeConfig config) {
+        return config.tls()
+                .files()
+                .flatMap(files -> files.server()
+                        .map(TlsFiles.Pair::certificate)
+                        .or(() -> files.authority().isPresent() ? Optional.empty() : files.raftCa()));
     }
 
     /** The address of this node for Kafka's clients. Throws {@link CommandFailure} if it has no Kafka listener. */

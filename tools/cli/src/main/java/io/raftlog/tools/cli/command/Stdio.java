@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The process environment of a command: standard streams, environment variables and working directory.
@@ -40,6 +41,11 @@ public record Stdio(
     /** A copy with another standard output. */
     public Stdio withOut(Stdout other) {
         return new Stdio(in, other, err, terminals, environment, directory, serviceConfiguration);
+    }
+
+    /** Returns an environment variable, unless it is blank. */
+    public Optional<String> variable(String name) {
+        return Optional.ofNullable(environment.get(name)).filter(value -> !value.isBlank());
     }
 
     /** Returns whether the user can be prompted for input. */

@@ -1,21 +1,25 @@
 package io.raftlog.tools.cli.command;
 
 import io.raftlog.client.ClientConfig;
+import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Output;
 import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.LocalKeys;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -45,6 +49,7 @@ public abstract class Subcommand implements Callable<Integer> {
     protected CommandSpec spec;
 
     private @Nullable RaftlogClient client;
+    private @Nullable Profile target;
 
     /** Runs the command. Data goes to {@link #output}, messages to {@link #say}. */
     protected abstract ExitCode run() throws Exception;
@@ -132,38 +137,144 @@ public abstract class Subcommand implements Callable<Integer> {
     }
 
     protected final ClientConfig clientConfig() {
+        return configOf(target());
+    }
+
+    /** The configuration for a cluster that the command has found itself, with the login that the user has given. */
+    protected final ClientConfig clientConfig(Profile cluster) {
+        return configOf(withLogin(Profile.EMPTY, cluster));
+    }
+
+    private ClientConfig configOf(Profile profile) {
         try {
-            return namedServers()
-                    .map(ClientConfig::of)
-                    .or(() -> installedNode().map(InstalledNode::clientConfig))
-                    .orElseGet(() -> runningLocalCluster().clientConfig())
-                    .withClientId("raftlog-cli")
-                    .withRequestTimeout(global().timeout);
+            return Logins.clientConfig(profile).withClientId("raftlog-cli").withRequestTimeout(global().timeout);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The cluster that the command is about, and the login for it. It is kept, because it may have needed a prompt. */
+    protected final synchronized Profile target() {
+        if (target == null) {
+            Optional<String> servers = namedServers();
+            List<NodeAddress> addresses = servers.map(Subcommand::addresses).orElse(List.of());
+            Profile cluster = namedProfile()
+                    .map(new Profiles(stdio())::read)
+                    .orElseGet(() -> servers.isPresent() ? keysFor(addresses.get(0)) : unnamedCluster());
+            target = withLogin(Profile.EMPTY.with(Profile.Key.BOOTSTRAP_SERVERS, servers.orElse(null)), cluster);
+        }
+        return target;
+    }
+
+    private static List<NodeAddress> addresses(String servers) {
+        try {
+            return ClientConfig.of(servers).bootstrapServers();
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()), "give addresses as -b host:port,host:port");
         }
     }
 
+    private Profile unnamedCluster() {
+        return profileInUse()
+                .map(new Profiles(stdio())::read)
+                .or(() -> installedNode().map(InstalledNode::profile))
+                .orElseGet(() -> profileOf(runningLocalCluster()));
+    }
+
+    protected static Profile profileOf(LocalCluster cluster) {
+        return keysOf(cluster)
+                .with(Profile.Key.BOOTSTRAP_SERVERS, cluster.bootstrapServers())
+                .with(Profile.Key.CLUSTER_ID, cluster.clusterId());
+    }
+
+    private static Profile keysOf(LocalCluster cluster) {
+        return Profile.EMPTY.with(
+                Profile.Key.SECURITY_FILE,
+                cluster.keys().map(LocalKeys::clusterFile).orElse(null));
+    }
+
+    /** Returns the keys of the local cluster or of this machine's node, if the address belongs to that cluster. */
+    private Profile keysFor(NodeAddress address) {
+        if (!meansLocalCluster()) {
+            return InstalledNode.find(stdio())
+                    .map(node -> node.keysFor(address))
+                    .orElse(Profile.EMPTY);
+        }
+        return LocalCluster.open(defaultDataDirectory())
+                .filter(cluster -> InstalledNode.isLoopback(address)
+                        && addresses(cluster.bootstrapServers() + "," + cluster.kafkaServers()).stream()
+                                .anyMatch(each -> each.port() == address.port()))
+                .map(Subcommand::keysOf)
+                .orElse(Profile.EMPTY);
+    }
+
+    /** Adds the login of the options and the environment. An explicit {@code --profile} overrides the environment. */
+    private Profile withLogin(Profile servers, Profile cluster) {
+        Profile options = global().asProfile(stdio());
+        if (global().plain) {
+            return Logins.addressesOf(List.of(servers, cluster));
+        }
+        Profile environment = global().profile == null ? LoginOptions.ofEnvironment(stdio()) : Profile.EMPTY;
+        Profile merged = Logins.merge(
+                List.of(servers, options, environment, cluster),
+                user -> Passwords.prompt(
+                        stdio(), global(), "password of " + user, "give it with --password-file or $RAFTLOG_PASSWORD"));
+        if (options.get(Profile.Key.PASSWORD).isPresent()
+                && merged.get(Profile.Key.USER).isEmpty()) {
+            throw CommandFailure.usage(
+                    "--password-file is for logging in, and needs --user",
+                    "the commands of raftlog user take a user's password with --password-from FILE");
+        }
+        return merged;
+    }
+
     /** The addresses that {@link #clientConfig} uses. */
     public final String bootstrapServers() {
-        return namedServers()
-                .orElseGet(() -> clientConfig().bootstrapServers().stream()
-                        .map(String::valueOf)
-                        .collect(Collectors.joining(",")));
+        return target().get(Profile.Key.BOOTSTRAP_SERVERS).orElse("");
     }
 
     /** The bootstrap servers for Kafka's clients. */
     protected final String kafkaServers() {
+        if (namedServers().isEmpty() && namedProfile().or(this::profileInUse).isPresent()) {
+            throw CommandFailure.usage(
+                    "a profile has no addresses for Kafka's clients", "give both:  --profile NAME -b HOST:PORT,..");
+        }
         return namedServers()
                 .or(() -> installedNode().map(InstalledNode::kafkaServers))
                 .orElseGet(() -> runningLocalCluster().kafkaServers());
     }
 
+    /** The settings with which Kafka's Java client uses TLS and logs in; empty if it needs neither. */
+    protected final Map<String, String> kafkaSettings() throws IOException {
+        try {
+            return Logins.kafkaSettings(target());
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Whether an option or the environment names a cluster, by its addresses or by a profile. */
+    protected final boolean namesCluster() {
+        return namedServers().or(this::namedProfile).isPresent();
+    }
+
     /** The servers given by {@code --bootstrap-server}, or else by {@code RAFTLOG_BOOTSTRAP}. */
-    protected final Optional<String> namedServers() {
+    private Optional<String> namedServers() {
         return Optional.ofNullable(global().bootstrapServers)
-                .or(() -> Optional.ofNullable(stdio().environment().get("RAFTLOG_BOOTSTRAP"))
-                        .filter(servers -> !servers.isBlank()));
+                .or(() -> stdio().variable("RAFTLOG_BOOTSTRAP").filter(any -> global().profile == null));
+    }
+
+    private Optional<String> namedProfile() {
+        return Optional.ofNullable(global().profile).or(() -> stdio().variable("RAFTLOG_PROFILE"));
+    }
+
+    private Optional<String> profileInUse() {
+        return meansLocalCluster() ? Optional.empty() : new Profiles(stdio()).current();
+    }
+
+    private boolean meansLocalCluster() {
+        return stdio().variable("RAFTLOG_DATA").isPresent()
+                || LocalCluster.open(defaultDataDirectory()).isPresent();
     }
 
     /**
@@ -171,10 +282,7 @@ public abstract class Subcommand implements Callable<Integer> {
      * instead: the working directory has one, or {@code RAFTLOG_DATA} is set.
      */
     protected final Optional<InstalledNode> installedNode() {
-        boolean meansLocalCluster =
-                !stdio().environment().getOrDefault("RAFTLOG_DATA", "").isBlank()
-                        || LocalCluster.open(defaultDataDirectory()).isPresent();
-        return meansLocalCluster ? Optional.empty() : InstalledNode.find(stdio());
+        return meansLocalCluster() ? Optional.empty() : InstalledNode.find(stdio());
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.debug;
 
 import io.raftlog.client.ClientConfig;
+import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ClusterDescription;
@@ -100,8 +101,8 @@ public final class DebugCommand {
             Path file = stdio().directory().resolve(to == null ? Path.of(FILE_NAME.format(Instant.now())) : to);
             var bundle = new Bundle(global().timeout);
             bundle.add("system.txt", CreateBundle::system);
-            Callable<ClientConfig> ofNodes = addNodes(bundle);
-            addCluster(bundle, namedServers().isPresent() ? this::clientConfig : ofNodes);
+            Callable<Profile> ofNodes = addNodes(bundle);
+            addCluster(bundle, Bundle.shared(() -> namesCluster() ? clientConfig() : clientConfig(ofNodes.call())));
             List<Bundle.Missing> missing = write(bundle, file);
             output().print(new BundleView(file.toString(), Files.size(file), missing), BundleView::lines);
             return ExitCode.OK;
@@ -118,32 +119,32 @@ public final class DebugCommand {
         }
 
         /**
-         * Adds the diagnostics of this machine's nodes to the bundle, and returns a source of the client config for
+         * Adds the diagnostics of this machine's nodes to the bundle, and returns a source of the addresses and keys of
          * their cluster.
          */
-        private Callable<ClientConfig> addNodes(Bundle bundle) {
+        private Callable<Profile> addNodes(Bundle bundle) {
             Optional<InstalledNode> installed = config != null
                     ? Optional.of(new InstalledNode(stdio().directory().resolve(config), stdio().environment()))
                     : data != null ? Optional.empty() : installedNode();
             if (installed.isPresent()) {
                 addInstalledNode(bundle, installed.get());
-                return installed.get()::clientConfig;
+                return installed.get()::profile;
             }
             Path directory =
                     data == null ? defaultDataDirectory() : stdio().directory().resolve(data);
             Optional<LocalCluster> local = LocalCluster.open(directory);
             if (local.isPresent()) {
                 local.get().nodes().forEach(node -> addLocalNode(bundle, node));
-                return local.get()::clientConfig;
+                return () -> profileOf(local.get());
             }
             String absent = "this machine has no node, and there is no local cluster in " + directory;
-            if (namedServers().isEmpty()) {
+            if (!namesCluster()) {
                 throw CommandFailure.usage(absent, "name one:  --config FILE  or  --data DIR  or  -b HOST:PORT,..");
             }
             bundle.add("node", () -> {
                 throw CommandFailure.failed(absent);
             });
-            return this::clientConfig;
+            return this::target;
         }
 
         private void addInstalledNode(Bundle bundle, InstalledNode installed) {
@@ -193,7 +194,7 @@ public final class DebugCommand {
 
         private <T> T query(Callable<ClientConfig> cluster, Function<Admin, CompletableFuture<T>> request)
                 throws Exception {
-            ClientConfig target = cluster.call().withClientId("raftlog-cli").withRequestTimeout(stepTimeout());
+            ClientConfig target = cluster.call().withRequestTimeout(stepTimeout());
             try (RaftlogClient client = RaftlogClient.connect(target)) {
                 return request.apply(client.admin()).get();
             }

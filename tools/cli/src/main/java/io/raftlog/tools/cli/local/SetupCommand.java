@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.local;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.client.ClientConfig;
+import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.model.NodeAddress;
@@ -206,11 +207,11 @@ public final class SetupCommand extends Subcommand {
 
     /** Returns the node id of this machine if it is already a member of the cluster, and otherwise the next free id. */
     private int nextNodeId(List<NodeAddress> founders, NodeAddress own) throws Exception {
-        ClientConfig running = ClientConfig.of(founders.stream()
-                        .map(node -> new NodeAddress(node.host(), DefaultPorts.CLIENT))
-                        .toList())
-                .withClusterId(clusterId)
-                .withRequestTimeout(global().timeout);
+        String servers = founders.stream()
+                .map(node -> new NodeAddress(node.host(), DefaultPorts.CLIENT).toString())
+                .collect(Collectors.joining(","));
+        ClientConfig running = clientConfig(
+                Profile.EMPTY.with(Profile.Key.BOOTSTRAP_SERVERS, servers).with(Profile.Key.CLUSTER_ID, clusterId));
         try (RaftlogClient client = RaftlogClient.connect(running)) {
             List<ClusterDescription.Node> known =
                     await(client.admin().describeCluster()).nodes();

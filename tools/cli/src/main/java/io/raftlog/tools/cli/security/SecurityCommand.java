@@ -9,5 +9,8 @@ import picocli.CommandLine.Command;
             KeyCommands.Init.class,
             KeyCommands.Ca.class,
             KeyCommands.Rotate.class,
+            ModeCommands.Status.class,
+            ModeCommands.Observe.class,
+            ModeCommands.Enforce.class
         })
 public final class SecurityCommand {}

@@ -1,0 +1,288 @@
+package io.raftlog.tools.cli.security;
+
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.DeletedUser;
+import io.raftlog.client.admin.Security;
+import io.raftlog.client.admin.User;
+import io.raftlog.client.admin.UserListing;
+import io.raftlog.model.Acl;
+import io.raftlog.model.QuotaEntity;
+import io.raftlog.model.ScramCredential;
+import io.raftlog.model.ScramMechanism;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.tools.Units;
+import io.raftlog.tools.cli.command.ChangingSubcommand;
+import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.cli.output.Table;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "user",
+        description = "Create users, and print the settings with which their clients log in.",
+        subcommands = {
+            UserCommand.Create.class,
+            UserConfig.class,
+            UserCommand.ListUsers.class,
+            UserCommand.Describe.class,
+            UserCommand.Password.class,
+            UserCertificate.class,
+            UserCommand.Delete.class
+        })
+public final class UserCommand {
+    /** Letters and digits need no quoting in any client's configuration. */
+    private static final String PASSWORD_ALPHABET = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
+
+    /** This many characters have more than 128 bits of entropy. */
+    private static final int PASSWORD_LENGTH = 24;
+
+    private static String generatePassword() {
+        return new SecureRandom()
+                .ints(PASSWORD_LENGTH, 0, PASSWORD_ALPHABET.length())
+                .mapToObj(index -> PASSWORD_ALPHABET.substring(index, index + 1))
+                .collect(Collectors.joining());
+    }
+
+    private static String shownOnce(String password) {
+        return "password: " + password + "   (shown only now)";
+    }
+
+    /** Returns the user with this name. Throws {@link CommandFailure} if there is none. */
+    static UserListing find(Subcommand command, String name) throws Exception {
+        return command.await(command.admin().security().listUsers()).stream()
+                .filter(user -> user.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> CommandFailure.of(
+                        ErrorCode.UNKNOWN_USER,
+                        "user \"" + name + "\" does not exist",
+                        "list them:  raftlog user list",
+                        "or create it:  raftlog user create " + Names.shellWord(name)));
+    }
+
+    private static List<String> mechanisms(UserListing user) {
+        return user.mechanisms().stream().map(ScramMechanism::mechanismName).toList();
+    }
+
+    @Command(
+            name = "create",
+            description = "Create a user with the rules for what it does. Prints a generated password once.",
+            footer = {
+                "",
+                "  raftlog user create shop --writes 'orders.*' --reads payments --group shop",
+                "",
+                "A name that ends in * is a prefix. Change the rules later with raftlog acl."
+            })
+    static final class Create extends ChangingSubcommand {
+        @Parameters(paramLabel = "USER", description = "The name of the user.")
+        String name = "";
+
+        @Mixin
+        Grants grants = new Grants();
+
+        @Mixin
+        PasswordSource source = new PasswordSource();
+
+        @Option(names = "--no-password", description = "The user logs in only with certificates or tokens.")
+        boolean noPassword;
+
+        @Option(names = "--dry-run", description = "Only show what would be created.")
+        boolean dryRun;
+
+        /**
+         * The command's output with {@code -o json}.
+         *
+         * @param password the generated password; empty if none was generated
+         */
+        private record Created(String user, boolean created, Optional<String> password, List<AclView> acls) {
+            List<String> lines() {
+                List<String> lines = new ArrayList<>(List.of((created ? "created " : "would create ") + user));
+                password.ifPresent(generated -> lines.add(shownOnce(generated)));
+                lines.addAll(AclView.table(acls));
+                if (created) {
+                    lines.add(
+                            acls.isEmpty()
+                                    ? "next:  raftlog acl add " + Names.shellWord(user) + " read topic NAME"
+                                    : "next:  raftlog user config " + Names.shellWord(user) + " --for java");
+                }
+                return lines;
+            }
+        }
+
+        @Override
+        protected ExitCode run() throws Exception {
+            List<Acl> acls = grants.aclsOf(name);
+            Optional<String> given = source.readNew(stdio(), global(), name);
+            if (noPassword && given.isPresent()) {
+                throw CommandFailure.usage("--no-password excludes the options that give a password");
+            }
+            Optional<String> generated =
+                    noPassword || dryRun || given.isPresent() ? Optional.empty() : Optional.of(generatePassword());
+            List<ScramCredential> credentials =
+                    given.or(() -> generated).map(ScramCredential::ofPassword).orElse(List.of());
+            Security security = admin().security();
+            SecurityMode securityMode = await(security.whoAmI()).mode();
+            await(security.createUser(new User(name, credentials), acls, mode(dryRun)));
+            output().print(new Created(name, !dryRun, generated, AclView.of(acls)), Created::lines);
+            if (securityMode != SecurityMode.ENFORCE) {
+                say("rules are not enforced yet: the mode is " + securityMode.label()
+                        + "; see raftlog security status");
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(name = "list", description = "List the users.")
+    static final class ListUsers extends Subcommand {
+        /**
+         * An element of the command's output with {@code -o json}.
+         *
+         * @param acls the number of rules that name the user
+         */
+        private record Row(String user, List<String> mechanisms, long acls) {}
+
+        @Override
+        protected ExitCode run() throws Exception {
+            Map<String, Long> rules = await(admin().security().listAcls()).stream()
+                    .collect(Collectors.groupingBy(Acl::principal, Collectors.counting()));
+            List<Row> rows = await(admin().security().listUsers()).stream()
+                    .map(user -> new Row(
+                            user.name(), mechanisms(user), rules.getOrDefault(Acl.USER_PREFIX + user.name(), 0L)))
+                    .toList();
+            printList(rows, ListUsers::table, "no users; create one:  raftlog user create NAME");
+            return ExitCode.OK;
+        }
+
+        private static List<String> table(List<Row> rows) {
+            Table table = new Table("USER", "PASSWORD", "RULES");
+            rows.forEach(row -> table.row(row.user(), row.mechanisms().isEmpty() ? "no" : "yes", row.acls()));
+            return table.lines();
+        }
+    }
+
+    @Command(name = "describe", description = "Show a user with the rules and quotas that apply to it.")
+    static final class Describe extends Subcommand {
+        @Parameters(paramLabel = "USER", description = "The name of the user.")
+        String name = "";
+
+        /** The command's output with {@code -o json}. */
+        private record Description(String user, List<String> mechanisms, List<AclView> acls, List<QuotaView> quotas) {
+            List<String> lines() {
+                List<String> lines = new ArrayList<>();
+                lines.add(user + "   "
+                        + (mechanisms.isEmpty() ? "no password" : "password for " + String.join(", ", mechanisms)));
+                lines.addAll(AclView.table(acls));
+                lines.addAll(QuotaView.table(quotas));
+                return lines;
+            }
+        }
+
+        @Override
+        protected ExitCode run() throws Exception {
+            UserListing user = find(this, name);
+            List<Acl> acls =
+                    AclCommand.applyingTo(name, await(admin().security().listAcls()));
+            List<QuotaView> quotas = await(admin().security().listQuotas()).stream()
+                    .filter(quota -> name.equals(quota.entity().user())
+                            || QuotaEntity.DEFAULT.equals(quota.entity().user()))
+                    .map(QuotaView::of)
+                    .toList();
+            output().print(new Description(name, mechanisms(user), AclView.of(acls), quotas), Description::lines);
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "password",
+            description = "Replace a user's password. Prints a generated password once.",
+            footer = {"", "The user's certificates stay valid. To lock those out, delete the user."})
+    static final class Password extends ChangingSubcommand {
+        @Parameters(paramLabel = "USER", description = "The name of the user.")
+        String name = "";
+
+        @Mixin
+        PasswordSource source = new PasswordSource();
+
+        @Option(
+                names = "--disconnect",
+                description = "End the user's sessions. Without this, clients stay until they connect again.")
+        boolean disconnect;
+
+        /**
+         * The command's output with {@code -o json}.
+         *
+         * @param password the generated password; empty if one was given
+         */
+        private record Changed(String user, Optional<String> password, boolean disconnected) {
+            List<String> lines() {
+                List<String> lines = new ArrayList<>();
+                lines.add("changed the password of " + user + (disconnected ? ", and ended its sessions" : ""));
+                password.ifPresent(generated -> lines.add(shownOnce(generated)));
+                return lines;
+            }
+        }
+
+        @Override
+        protected ExitCode run() throws Exception {
+            Optional<String> given = source.readNew(stdio(), global(), name);
+            String password = given.orElseGet(UserCommand::generatePassword);
+            Security security = admin().security();
+            await(
+                    disconnect
+                            ? security.setPasswordAndDisconnect(name, password)
+                            : security.setPassword(name, password));
+            Optional<String> generated = given.isPresent() ? Optional.empty() : Optional.of(password);
+            output().print(new Changed(name, generated, disconnect), Changed::lines);
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "delete",
+            description = "Delete a user and the rules that allow it something, and end its sessions.")
+    static final class Delete extends ChangingSubcommand {
+        @Parameters(paramLabel = "USER", description = "The name of the user.")
+        String name = "";
+
+        @Option(names = "--dry-run", description = "Only show what would be deleted.")
+        boolean dryRun;
+
+        /** The command's output with {@code -o json}. */
+        private record Deleted(String user, boolean deleted, List<AclView> deletedAcls, List<AclView> keptAcls) {
+            List<String> lines() {
+                List<String> lines = new ArrayList<>();
+                lines.add((deleted ? "deleted " : "would delete ") + user + " and "
+                        + Units.plural(deletedAcls.size(), "rule"));
+                keptAcls.forEach(acl -> lines.add("  this rule stays:  " + acl.sentence()));
+                return lines;
+            }
+        }
+
+        @Override
+        protected ExitCode run() throws Exception {
+            DeletedUser result = await(admin().security().deleteUser(name, ChangeMode.DRY_RUN));
+            if (!dryRun) {
+                confirm(
+                        "This deletes the user " + name + " and "
+                                + Units.plural(result.deletedAcls().size(), "rule") + ", and ends its sessions.",
+                        name);
+                result = await(admin().security().deleteUser(name, ChangeMode.APPLY));
+            }
+            output().print(
+                            new Deleted(name, !dryRun, AclView.of(result.deletedAcls()), AclView.of(result.keptAcls())),
+                            Deleted::lines);
+            return ExitCode.OK;
+        }
+    }
+}
