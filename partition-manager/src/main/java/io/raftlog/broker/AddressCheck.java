@@ -185,7 +185,7 @@ final class AddressCheck {
     }
 
     private ByteString ownCertificate() {
-        Optional<X509Certificate> own = node.security().serverCertificate();
+        Optional<X509Certificate> own = node.security().serverChain().stream().findFirst();
         try {
             return own.isPresent() ? ByteString.copyFrom(own.get().getEncoded()) : ByteString.EMPTY;
         } catch (CertificateEncodingException e) {

@@ -11,6 +11,9 @@ import io.raftlog.broker.listener.grpc.GrpcListener;
 import io.raftlog.broker.listener.http.HttpListener;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
 import io.raftlog.broker.listener.kafka.KafkaListener;
+import io.raftlog.broker.listener.network.HeaderLogin;
+import io.raftlog.broker.listener.network.ServerTls;
+import io.raftlog.broker.login.Logins;
 import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.format.NewerCommandException;
@@ -73,6 +76,7 @@ final class Listeners {
             NodeContext node,
             Api api,
             Handlers handlers,
+            Logins logins,
             Optional<IntFunction<Optional<NodeAddress>>> addresses)
             throws NodeStartException {
         NodeConfig config = node.config();
@@ -86,6 +90,8 @@ final class Listeners {
                     node.threads().requests(),
                     node.budgets(),
                     config.limits().maxIdle(),
+                    node.tlsOf(settings),
+                    new HeaderLogin(settings.name(), settings.secured() ? Optional.of(logins) : Optional.empty()),
                     addresses);
         } catch (IOException | RuntimeException e) {
             throw refusal("the client port", listen, ConfigKeys.LISTEN, e);
@@ -102,10 +108,10 @@ final class Listeners {
         }
     }
 
-    static HttpListener http(NodeAddress listen, NodeBudgets budgets) throws NodeStartException {
+    static HttpListener http(NodeAddress listen, NodeBudgets budgets, ServerTls tls) throws NodeStartException {
         requireKnownHost(listen, ConfigKeys.HTTP_LISTEN);
         try {
-            return HttpListener.start(listen, budgets);
+            return HttpListener.start(listen, budgets, tls);
         } catch (IOException | RuntimeException e) {
             throw refusal("the port for health checks and metrics", listen, ConfigKeys.HTTP_LISTEN, e);
         }

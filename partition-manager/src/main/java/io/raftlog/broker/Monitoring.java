@@ -1,17 +1,24 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.listener.http.HttpListener;
 import io.raftlog.broker.listener.http.HttpPage;
+import io.raftlog.broker.listener.network.HeaderLogin;
+import io.raftlog.broker.listener.network.ServerTls;
+import io.raftlog.broker.login.Logins;
 import io.raftlog.broker.metrics.BudgetMetrics;
+import io.raftlog.broker.metrics.MetricsAccess;
 import io.raftlog.broker.metrics.MetricsPage;
 import io.raftlog.broker.metrics.NodeMetrics;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.metadata.LatestMetadata;
+import io.raftlog.model.SecurityMode;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -22,29 +29,44 @@ import java.util.function.Supplier;
  *
  * <p>Thread-safe.
  */
-record Monitoring(HttpListener listener, NodeMetrics metrics) {
+record Monitoring(HttpListener listener, NodeMetrics metrics, NodeSecurity security) {
     private static final String READY = "/health/ready";
     private static final String CLUSTER = "/health/cluster";
 
     /** @return empty if no HTTP port is configured */
     static Optional<Monitoring> start(
-            NodeConfig config, LatestMetadata images, NodeBudgets budgets, Resources resources)
+            NodeConfig config,
+            LatestMetadata images,
+            NodeBudgets budgets,
+            NodeSecurity security,
+            ServerTls tls,
+            Resources resources)
             throws NodeStartException {
         if (config.http().isEmpty()) {
             return Optional.empty();
         }
-        HttpListener listener = resources.add(Listeners.http(config.http().get(), budgets));
+        HttpListener listener = resources.add(Listeners.http(config.http().get(), budgets, tls));
         listener.serve("/health/live", () -> completed(HttpPage.health(true, "live")));
         listener.serve(READY, () -> completed(HttpPage.health(false, "the node is starting")));
         listener.serve(CLUSTER, () -> completed(HttpPage.health(false, "the node is starting")));
         NodeMetrics metrics = resources.add(new NodeMetrics(config.clusterId(), config.nodeId(), images));
         BudgetMetrics.register(budgets, metrics);
-        return Optional.of(new Monitoring(listener, metrics));
+        return Optional.of(new Monitoring(listener, metrics, security));
     }
 
-    void serve(ServingGate gate, NodeReadiness readiness, Handlers handlers, Storage storage) {
+    void serve(
+            ServingGate gate,
+            NodeReadiness readiness,
+            Handlers handlers,
+            Storage storage,
+            Logins logins,
+            Authorizer authorizer) {
         listener.serve(READY, () -> completed(ready(readiness)));
-        listener.serve("/metrics", new MetricsPage(metrics, handlers, gate, storage.space())::render);
+        listener.serveRestricted(
+                "/metrics",
+                new MetricsPage(metrics, handlers, gate, storage.space())::render,
+                new HeaderLogin("http", Optional.of(logins)),
+                new MetricsAccess(authorizer));
     }
 
     void serveCluster(Supplier<CompletableFuture<Node.ClusterHealth>> check) {
@@ -55,10 +77,12 @@ record Monitoring(HttpListener listener, NodeMetrics metrics) {
                                 new HttpPage(health.healthy() ? 200 : 503, "application/json", health.json())));
     }
 
-    private static HttpPage ready(NodeReadiness readiness) {
+    /** Anybody may ask, and a reason may name a topic, so a node that enforces security gives none. */
+    private HttpPage ready(NodeReadiness readiness) {
+        boolean secret = security.mode() == SecurityMode.ENFORCE;
         return readiness
                 .whyNot()
-                .map(reason -> HttpPage.health(false, reason))
+                .map(reason -> HttpPage.health(false, secret ? "not ready; see why: raftlog cluster health" : reason))
                 .orElseGet(() -> HttpPage.health(true, "ready"));
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.api.ConfigCapacity;
 import io.raftlog.broker.cluster.leadership.LeadershipHandover;
 import io.raftlog.broker.config.GroupLimits;
@@ -15,8 +16,18 @@ import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.model.SecurityMode;
 import io.raftlog.raft.FailStop;
+import io.raftlog.tls.CertifiedKey;
+import io.raftlog.tls.ClusterAuthority;
+import io.raftlog.tls.TlsFiles;
+import java.io.IOException;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,7 +50,20 @@ public final class Node implements AutoCloseable {
     /** The result of a cluster health check. {@code json} is the response body, with the state and its causes. */
     public record ClusterHealth(boolean healthy, String json) {}
 
+    /**
+     * What a client inside the node's process needs to log in as the admin.
+     *
+     * @param trusted the certificates that vouch for the nodes' client ports
+     */
+    public record AdminLogin(List<X509Certificate> trusted, PrivateKey key, List<X509Certificate> chain) {
+        @Override
+        public String toString() {
+            return "AdminLogin";
+        }
+    }
+
     private final NodeConfig config;
+    private final NodeSecurity security;
     private final Optional<Monitoring> monitoring;
     private final Serving serving;
     private final LeadershipHandover handover;
@@ -53,6 +77,7 @@ public final class Node implements AutoCloseable {
 
     private Node(
             NodeConfig config,
+            NodeSecurity security,
             Optional<Monitoring> monitoring,
             Serving serving,
             LeadershipHandover handover,
@@ -61,6 +86,7 @@ public final class Node implements AutoCloseable {
             HaltHistory halts,
             Resources resources) {
         this.config = config;
+        this.security = security;
         this.monitoring = monitoring;
         this.serving = serving;
         this.handover = handover;
@@ -138,6 +164,31 @@ public final class Node implements AutoCloseable {
         return monitoring.map(Monitoring::listener).map(HttpListener::address);
     }
 
+    /** The security mode that is in force on this node. */
+    public SecurityMode securityMode() {
+        return security.mode();
+    }
+
+    /**
+     * Issues a short-lived admin certificate from {@code security.file}; empty if the node has no such file. Blocks.
+     *
+     * @throws IOException if a file cannot be read
+     */
+    public Optional<AdminLogin> adminLogin() throws IOException {
+        Optional<TlsFiles> files =
+                config.tls().files().filter(set -> set.authority().isPresent());
+        if (files.isEmpty()) {
+            return Optional.empty();
+        }
+        ClusterAuthority authority =
+                ClusterAuthority.read(files.get().authority().orElseThrow());
+        CertifiedKey admin = authority.issueAdmin(Instant.now());
+        List<X509Certificate> trusted = new ArrayList<>(authority.certificates());
+        // With tls.certificate, the ports show certificates of another CA, which this node's chain may include.
+        trusted.addAll(security.serverChain());
+        return Optional.of(new AdminLogin(trusted, admin.key(), admin.chain()));
+    }
+
     /** @param check called for each request to {@code /health/cluster}, if there is an HTTP listener */
     public void serveClusterHealth(Supplier<CompletableFuture<ClusterHealth>> check) {
         monitoring.ifPresent(port -> port.serveCluster(check));
@@ -181,7 +232,16 @@ public final class Node implements AutoCloseable {
         BackgroundTasks tasks = resources.add(new BackgroundTasks(context, storage, consensus, serving, logs));
         var handover =
                 new LeadershipHandover(consensus.groups(), config.timing().election(), consensus.liveness()::mayLead);
-        return new Node(config, context.monitoring(), serving, handover, tasks, recovery, storage.halts(), resources);
+        return new Node(
+                config,
+                context.security(),
+                context.monitoring(),
+                serving,
+                handover,
+                tasks,
+                recovery,
+                storage.halts(),
+                resources);
     }
 
     private static void measureBudgets(NodeContext node, Consensus consensus, HostedGroups coordinator) {

@@ -8,6 +8,7 @@ import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.metrics.BudgetMetrics;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.NodeThreads;
@@ -35,6 +36,7 @@ import java.util.stream.Collectors;
  * @param images this node's copy of the metadata
  * @param clock the cluster time
  * @param notices the sources of the notices in the node's status
+ * @param tls of the ports for clients
  * @param peerPort completes when the Raft server has started
  * @param monitoring empty without an HTTP listener
  * @param resources closed with the node, in reverse order
@@ -48,6 +50,7 @@ record NodeContext(
         PeriodicTasks tasks,
         NodeBudgets budgets,
         NodeSecurity security,
+        ServerTls tls,
         CompletableFuture<PeerPort> peerPort,
         Optional<Monitoring> monitoring,
         AclAuthorizer authorizer,
@@ -60,7 +63,15 @@ record NodeContext(
                 Runtime.getRuntime().maxMemory(),
                 OpenFileLimit.now().sockets(),
                 config.limits().budgets());
-        Optional<Monitoring> monitoring = Monitoring.start(config, images, budgets, resources);
+        ServerTls tls = resources.add(
+                security.hasKeys()
+                        ? ServerTls.start(
+                                security.keyManager(),
+                                Optional.of(security.trustManager())
+                                        .filter(trust -> security.acceptsClientCertificates()),
+                                budgets.tlsHandshakes())
+                        : ServerTls.off());
+        Optional<Monitoring> monitoring = Monitoring.start(config, images, budgets, security, tls, resources);
         ClusterClock clock = new ClusterClock(InstantSource.system(), System::nanoTime);
         NodeNotices notices = new NodeNotices();
         notices.add(() -> NodeNotices.clockSkew(config.nodeId(), clock));
@@ -84,6 +95,7 @@ record NodeContext(
                 tasks,
                 budgets,
                 security,
+                tls,
                 new CompletableFuture<>(),
                 monitoring,
                 authorizer,
@@ -109,6 +121,10 @@ record NodeContext(
 
     void measure(String budget, Supplier<SlotPool.Usage> usage) {
         monitoring.ifPresent(port -> BudgetMetrics.register(budget, usage, port.metrics()));
+    }
+
+    ServerTls tlsOf(NodeConfig.Listener listener) {
+        return listener.secured() ? tls : ServerTls.off();
     }
 
     NodeMeter meter() {

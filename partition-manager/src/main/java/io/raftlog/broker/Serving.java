@@ -43,6 +43,7 @@ import io.raftlog.broker.group.hosted.HostedGroups;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.kafka.KafkaBackend;
 import io.raftlog.broker.listener.kafka.KafkaListener;
+import io.raftlog.broker.login.Logins;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.storage.LocalPartitions;
@@ -132,8 +133,18 @@ record Serving(
         var transactionGate =
                 new TransactionGate(node.images(), commands, threads.timer(), threads.requests(), node.clock());
         var quotas = new ClientQuotas(() -> node.images().latest().access().quotas(), node.meter(), System::nanoTime);
+        var logins = new Logins(
+                node.security(),
+                () -> node.images().latest().access(),
+                () -> gate.refusal().isEmpty(),
+                InstantSource.system(),
+                threads.bulk());
+        node.resources()
+                .add(node.tasks().create("sessions", logins::endInvalidSessions))
+                .wake();
         var shared = new Shared(
                 new Api(node.authorizer(), quotas, gate, node.meter()),
+                logins,
                 gate,
                 readiness,
                 metadata,
@@ -174,7 +185,9 @@ record Serving(
                 "node {} serves nodes at {}",
                 config.nodeId(),
                 config.addresses().raftAdvertised());
-        node.monitoring().ifPresent(monitoring -> monitoring.serve(gate, readiness, handlers, storage));
+        node.monitoring()
+                .ifPresent(monitoring ->
+                        monitoring.serve(gate, readiness, handlers, storage, shared.logins(), node.authorizer()));
         return new Serving(gate, readiness, clientAddresses, kafkaAddresses, incarnation);
     }
 
@@ -218,6 +231,7 @@ record Serving(
     /** The dependencies that the handlers and the listeners share. */
     private record Shared(
             Api api,
+            Logins logins,
             ServingGate gate,
             NodeReadiness readiness,
             MetadataAccess metadata,
@@ -363,7 +377,12 @@ record Serving(
         boolean isDefault = settings.name().equals(NodeConfig.Listener.DEFAULT);
         NodeAddress bound = node.resources()
                 .add(Listeners.clients(
-                        settings, node, shared.api(), handlers, isDefault ? Optional.empty() : Optional.of(addressOf)))
+                        settings,
+                        node,
+                        shared.api(),
+                        handlers,
+                        shared.logins(),
+                        isDefault ? Optional.empty() : Optional.of(addressOf)))
                 .address();
         own.complete(settings.advertised().orElse(bound));
         LOG.info("node {} serves clients at {} (bound to {})", self, own.join(), bound);

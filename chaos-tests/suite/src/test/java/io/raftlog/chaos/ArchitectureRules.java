@@ -76,6 +76,7 @@ class ArchitectureRules {
     private static final List<List<String>> NODE_LAYERS = List.of(
             List.of("metrics"),
             List.of("listener"),
+            List.of("login"),
             List.of("api"),
             List.of("group", "transaction"),
             List.of("cluster"),

@@ -225,10 +225,11 @@ public final class NodeSecurity implements PeerSecurity {
         return keys.orElseThrow().serverKeyManager();
     }
 
-    /** Returns the certificate that the client ports show now; empty without keys. */
-    public Optional<X509Certificate> serverCertificate() {
+    /** Returns the certificates that the client ports show now, the node's own first; empty without keys. */
+    public List<X509Certificate> serverChain() {
         return keys.map(NodeKeys::serverKeyManager)
-                .map(manager -> manager.getCertificateChain(manager.getServerAliases("", null)[0])[0]);
+                .map(manager -> List.of(manager.getCertificateChain(manager.getServerAliases("", null)[0])))
+                .orElse(List.of());
     }
 
     /** Returns the trust manager for the certificates of clients. The node must {@link #hasKeys have keys}. */

@@ -27,7 +27,10 @@ import io.raftlog.broker.api.ClientQuotas;
 import io.raftlog.broker.api.ClientQuotas.Direction;
 import io.raftlog.broker.api.ClientQuotas.Pacer;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
+import io.raftlog.broker.listener.network.HeaderLogin;
 import io.raftlog.broker.listener.network.LimitedReads;
+import io.raftlog.broker.listener.network.ServerTls;
+import io.raftlog.broker.listener.network.Transport;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool.Slot;
@@ -80,9 +83,19 @@ final class CallLimits {
     private final ClientQuotas quotas;
     private final Set<String> streamingPaths;
     private final Duration timeout;
+    private final ServerTls tls;
+    private final HeaderLogin logins;
 
     /** @param timeout the time limit of a unary call, including the time that the caller takes to send and to read */
-    CallLimits(NodeBudgets budgets, ClientQuotas quotas, List<ServerServiceDefinition> services, Duration timeout) {
+    CallLimits(
+            NodeBudgets budgets,
+            ClientQuotas quotas,
+            List<ServerServiceDefinition> services,
+            Duration timeout,
+            ServerTls tls,
+            HeaderLogin logins) {
+        this.tls = tls;
+        this.logins = logins;
         this.budgets = budgets;
         this.quotas = quotas;
         this.timeout = timeout;
@@ -95,9 +108,10 @@ final class CallLimits {
     }
 
     NettyServerBuilder install(NettyServerBuilder server) {
-        return server.channelFactory(() -> BoundedAcceptor.newChannel(
-                        budgets.grpcConnections(),
-                        (channel, slot) -> channel.pipeline().addFirst(new Connection(channel, slot))))
+        return server.channelFactory(() -> BoundedAcceptor.newChannel(budgets.grpcConnections(), (channel, slot) -> {
+                    channel.pipeline().addFirst(new Connection(channel, slot));
+                    tls.addTo(channel, ServerTls.Protocol.GRPC);
+                }))
                 .addStreamTracerFactory(new ServerStreamTracer.Factory() {
                     @Override
                     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
@@ -106,10 +120,12 @@ final class CallLimits {
                 });
     }
 
-    /** The first handler of a connection's pipeline. Confined to the connection's event loop. */
-    private final class Connection extends ChannelDuplexHandler implements CallBudget.Connection {
+    /** The first handler of a connection's pipeline after TLS. Confined to the connection's event loop. */
+    private final class Connection extends ChannelDuplexHandler
+            implements CallBudget.Connection, ConnectionLogin.Connection {
         private final Channel channel;
         private final Slot slot;
+        private final ConnectionLogin login;
         private final Map<Integer, CallBudget> calls = new HashMap<>();
         private final Pacer produce = quotas.newPacer(Direction.PRODUCE);
         private final Pacer consume = quotas.newPacer(Direction.CONSUME);
@@ -127,6 +143,7 @@ final class CallLimits {
          */
         private volatile boolean paused;
 
+        private boolean awaitsLogin;
         private long writtenSinceFlush;
         private int callsInTurn;
         private boolean flooding;
@@ -134,6 +151,7 @@ final class CallLimits {
         Connection(Channel channel, Slot slot) {
             this.channel = channel;
             this.slot = slot;
+            this.login = new ConnectionLogin(channel, this, logins);
             this.backlog = budgets.responses().lease(slot.address(), this::abort);
             channel.config()
                     .setRecvByteBufAllocator(new LimitedReads(this::maxReadBytes, () -> callsInTurn >= CALLS_PER_TURN));
@@ -164,10 +182,12 @@ final class CallLimits {
             Http2ConnectionHandler grpc = http2 == null ? context.pipeline().get(Http2ConnectionHandler.class) : null;
             if (grpc != null) {
                 http2 = grpc.connection();
-                grpc.decoder().frameListener(new Frames(grpc.decoder().frameListener()));
+                grpc.decoder()
+                        .frameListener(login.before(new Frames(grpc.decoder().frameListener()), grpc));
                 http2.addListener(new Http2ConnectionAdapter() {
                     @Override
                     public void onStreamClosed(Http2Stream stream) {
+                        login.onStreamClosed(stream.id());
                         end(stream.id());
                     }
                 });
@@ -175,11 +195,35 @@ final class CallLimits {
             context.fireChannelRead(bytes);
         }
 
+        @Override
+        public void userEventTriggered(ChannelHandlerContext context, Object event) {
+            if (event instanceof Transport transport) {
+                login.onTransport(transport);
+            } else {
+                context.fireUserEventTriggered(event);
+            }
+        }
+
+        @Override
+        public void awaitLogin(boolean waiting) {
+            awaitsLogin = waiting;
+            channel.config().setAutoRead(isReading());
+        }
+
+        private boolean isReading() {
+            return !paused && !awaitsLogin;
+        }
+
+        @Override
+        public void cancel(int stream) {
+            CallBudget call = calls.get(stream);
+            if (call != null) {
+                call.timeOut();
+            }
+        }
+
         private void start(int stream, boolean streaming) throws Http2Exception {
             callsInTurn++;
-            if (calls.containsKey(stream)) {
-                throw Http2Exception.streamError(stream, Http2Error.PROTOCOL_ERROR, "a request has no trailers");
-            }
             var call = new CallBudget(
                     this,
                     budgets.grpcCalls()
@@ -234,7 +278,7 @@ final class CallLimits {
 
         private void resume() {
             paused = false;
-            channel.config().setAutoRead(true);
+            channel.config().setAutoRead(isReading());
         }
 
         @Override
@@ -263,7 +307,7 @@ final class CallLimits {
          */
         @Override
         public void read(ChannelHandlerContext context) {
-            if (!paused) {
+            if (isReading()) {
                 context.read();
             }
         }
@@ -305,6 +349,7 @@ final class CallLimits {
             context.fireChannelInactive();
             List.copyOf(calls.keySet()).forEach(this::end);
             backlog.release();
+            login.close();
         }
 
         /** Intercepts inbound HTTP/2 frames before gRPC's own listener gets them. */

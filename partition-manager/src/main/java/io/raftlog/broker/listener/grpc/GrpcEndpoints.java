@@ -4,7 +4,6 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.Context;
-import io.grpc.Grpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
@@ -29,9 +28,6 @@ import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.GroupsGrpc;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -142,7 +138,7 @@ final class GrpcEndpoints {
     Executor executorOf(ServerCall<?, ?> call) {
         return DATA_METHODS.contains(call.getMethodDescriptor().getFullMethodName())
                 ? turns.executor()
-                : executorOf(caller(call));
+                : CallLogin.caller().map(this::executorOf).orElse(turns.executor());
     }
 
     /**
@@ -335,7 +331,7 @@ final class GrpcEndpoints {
     <Q, R> void bind(MethodDescriptor<Q, R> method, Function<Caller, ServerCallHandler<Q, R>> handler) {
         services.computeIfAbsent(String.valueOf(method.getServiceName()), ServerServiceDefinition::builder)
                 .addMethod(method, (call, headers) -> {
-                    Caller caller = caller(call);
+                    Caller caller = CallLogin.caller().orElseThrow();
                     CallBudget.current().assignTo(caller);
                     return handler.apply(caller).startCall(call, headers);
                 });
@@ -347,13 +343,11 @@ final class GrpcEndpoints {
                 .toList();
     }
 
-    private static Caller caller(ServerCall<?, ?> call) {
-        SocketAddress peer = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        return Caller.anonymous(
-                peer instanceof InetSocketAddress remote && remote.getAddress() != null
-                        ? remote.getAddress()
-                        : InetAddress.getLoopbackAddress(),
-                String.valueOf(peer));
+    /** Whether a call's path is that of a produce stream or a fetch. */
+    static boolean carriesRecords(@Nullable CharSequence path) {
+        return path != null
+                && !path.isEmpty()
+                && DATA_METHODS.contains(path.toString().substring(1));
     }
 
     /** Creates error responses for a method whose response has the field {@code error}. */

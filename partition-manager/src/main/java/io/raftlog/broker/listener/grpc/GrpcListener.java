@@ -13,6 +13,8 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftlog.broker.api.Api;
+import io.raftlog.broker.listener.network.HeaderLogin;
+import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.record.RecordBatch;
@@ -37,8 +39,8 @@ public final class GrpcListener implements AutoCloseable {
      */
     static final int MAX_REQUEST_BYTES = RecordBatch.MAX_BYTES + (4 << 20);
 
-    /** The header size limit. SDK clients send only a few hundred bytes of headers. */
-    private static final int MAX_METADATA_BYTES = 8 * 1024;
+    /** The header size limit. It leaves room for an access token with many claims. */
+    private static final int MAX_METADATA_BYTES = 16 * 1024;
 
     private static final int MAX_CALLS_PER_CONNECTION = 1024;
     /**
@@ -80,6 +82,8 @@ public final class GrpcListener implements AutoCloseable {
             Executor executor,
             NodeBudgets budgets,
             Duration maxIdle,
+            ServerTls tls,
+            HeaderLogin logins,
             Optional<IntFunction<Optional<NodeAddress>>> addresses)
             throws IOException {
         CallerErrorLogFilter.install();
@@ -87,20 +91,21 @@ public final class GrpcListener implements AutoCloseable {
         List<ServerServiceDefinition> all = endpoints.services().stream()
                 .map(service -> MessageGuard.around(service, services.api()))
                 .toList();
-        var limits = new CallLimits(budgets, services.api().quotas(), all, CALL_TIMEOUT);
+        var limits = new CallLimits(budgets, services.api().quotas(), all, CALL_TIMEOUT, tls, logins);
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-network", true), NioIoHandler.newFactory());
         try {
             NettyServerBuilder builder = limits.install(builder(listen, executor, network));
             addresses.map(ListenerAddresses::new).ifPresent(builder::intercept);
-            Server server = builder.callExecutor(new ServerCallExecutorSupplier() {
+            builder.intercept(new ClusterIdInterceptor(clusterId));
+            Server server = CallLogin.install(builder)
+                    .callExecutor(new ServerCallExecutorSupplier() {
                         @Override
                         public <Q, R> Executor getExecutor(ServerCall<Q, R> call, Metadata headers) {
                             return endpoints.executorOf(call);
                         }
                     })
                     .maxConnectionIdle(maxIdle.toMillis(), TimeUnit.MILLISECONDS)
-                    .intercept(new ClusterIdInterceptor(clusterId))
                     .addServices(all)
                     .build();
             return new GrpcListener(server.start(), listen, network);

@@ -24,7 +24,9 @@ import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
+import io.raftlog.broker.listener.network.Transport;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.SlotPool.Slot;
@@ -34,7 +36,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,19 +54,31 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     private final Slot slot;
     private final MemoryPool responses;
-    private final Function<String, CompletableFuture<HttpPage>> pages;
+    private final Pages pages;
+    private Transport transport = new Transport.Plain();
     private Future<?> timeout = CompletableFuture.completedFuture(null);
     private boolean hasRequest;
 
-    private HttpConnection(Slot slot, MemoryPool responses, Function<String, CompletableFuture<HttpPage>> pages) {
+    /** What a connection needs from its listener. Called on the event loop. */
+    interface Pages {
+        /**
+         * Renders the page of a path. The future completes on the event loop, and never fails.
+         *
+         * @param authorization the value of that header; null if there is none
+         */
+        CompletableFuture<HttpPage> render(
+                String path, Channel connection, Transport transport, @Nullable String authorization);
+
+        void handshakeFailed(Channel connection, Transport.Refused refused);
+    }
+
+    private HttpConnection(Slot slot, MemoryPool responses, Pages pages) {
         this.slot = slot;
         this.responses = responses;
         this.pages = pages;
     }
 
-    /** @param pages renders the page of a path; its future completes on the event loop, and never fails */
-    static void addTo(
-            Channel channel, Slot slot, MemoryPool responses, Function<String, CompletableFuture<HttpPage>> pages) {
+    static void addTo(Channel channel, Slot slot, MemoryPool responses, Pages pages) {
         // Allow half-closure, because tools such as netcat close their side of the connection before they read the
         // response.
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
@@ -103,7 +117,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     private void closeAfter(ChannelHandlerContext context, Duration delay) {
         timeout.cancel(false);
-        timeout = context.executor().schedule(() -> context.close(), delay.toMillis(), TimeUnit.MILLISECONDS);
+        timeout = context.executor().schedule(() -> timeOut(context), delay.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** A TLS handshake has a longer time limit of its own, and the request's limit begins after it. */
+    private void timeOut(ChannelHandlerContext context) {
+        if (transport instanceof Transport.Encrypted || context.pipeline().get(SslHandler.class) == null) {
+            context.close();
+        }
     }
 
     @Override
@@ -124,12 +145,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             }
         });
         boolean hasBody = !request.method().equals(HttpMethod.HEAD);
-        CompletableFuture<HttpPage> response = pageFor(request);
+        CompletableFuture<HttpPage> response = pageFor(context.channel(), request);
         response.thenAccept(page -> send(context, page, hasBody));
         context.channel().closeFuture().addListener(closed -> response.cancel(false));
     }
 
-    private CompletableFuture<HttpPage> pageFor(HttpRequest request) {
+    private CompletableFuture<HttpPage> pageFor(Channel channel, HttpRequest request) {
         if (request.decoderResult().isFailure()) {
             return CompletableFuture.completedFuture(HttpPage.text(400, "the request is malformed or too large"));
         }
@@ -137,7 +158,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             return CompletableFuture.completedFuture(HttpPage.text(405, "only GET and HEAD are supported"));
         }
         try {
-            return pages.apply(String.valueOf(URI.create(request.uri()).getPath()));
+            return pages.render(
+                    String.valueOf(URI.create(request.uri()).getPath()),
+                    channel,
+                    transport,
+                    request.headers().get(HttpHeaderNames.AUTHORIZATION));
         } catch (IllegalArgumentException e) {
             return CompletableFuture.completedFuture(HttpPage.text(400, "the path is malformed"));
         }
@@ -154,12 +179,16 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 .setInt(HttpHeaderNames.CONTENT_LENGTH, body.length)
                 .set(HttpHeaderNames.ALLOW, "GET, HEAD")
                 .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+        if (page.status() == HttpResponseStatus.UNAUTHORIZED.code()) {
+            response.headers().set(HttpHeaderNames.WWW_AUTHENTICATE, "Basic realm=\"raftlog\", charset=\"UTF-8\"");
+        }
         var written = context.writeAndFlush(response).addListener(ChannelFutureListener.CLOSE);
         if (!written.isDone()) {
             // If the memory pool evicts this lease, the connection must close synchronously. One event loop task
             // creates the responses for all clients that wait for the same HTTP page, so a deferred close would free no
-            // memory until all those responses exist.
-            Lease unread = responses.lease(slot.address(), context::close);
+            // memory until all those responses exist. The close also bypasses TLS, which would wait to send its last
+            // alert.
+            Lease unread = responses.lease(slot.address(), context.pipeline().firstContext()::close);
             unread.resize(body.length);
             written.addListener(done -> unread.release());
         }
@@ -169,6 +198,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelInputShutdownEvent && !hasRequest) {
             context.close();
+        } else if (event instanceof Transport.Refused refused) {
+            pages.handshakeFailed(context.channel(), refused);
+        } else if (event instanceof Transport.Encrypted encrypted) {
+            transport = encrypted;
+            closeAfter(context, REQUEST_TIMEOUT);
         }
     }
 

@@ -12,10 +12,13 @@ import io.raftlog.common.Futures;
 import io.raftlog.protocol.Names;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
@@ -31,11 +34,14 @@ final class TlsDetector extends ChannelDuplexHandler {
     /** The type of a handshake record. As the first byte of a Kafka request, it would mean a length of 369 MB. */
     private static final byte HANDSHAKE_RECORD = 0x16;
 
+    private static final Duration MAX_HOLD = Duration.ofMinutes(1);
+
     private final Optional<Handshakes> handshakes;
     private final Function<Executor, SslHandler> newHandler;
     private @Nullable PendingWriteQueue earlyWrites;
     private Handshakes.@Nullable Handshake handshake;
     private @Nullable SslHandler tls;
+    private @Nullable Future<?> silence;
     private boolean refused;
 
     /** @param handshakes empty if the port has no TLS */
@@ -52,6 +58,10 @@ final class TlsDetector extends ChannelDuplexHandler {
         }
         if (earlyWrites == null) {
             earlyWrites = new PendingWriteQueue(context);
+            // A graceful close waits for its last write, so it would never end for a client that stays silent.
+            silence = context.executor()
+                    .schedule(
+                            () -> BoundedAcceptor.abort(context.channel()), MAX_HOLD.toMillis(), TimeUnit.MILLISECONDS);
         }
         earlyWrites.add(message, promise);
     }
@@ -144,6 +154,9 @@ final class TlsDetector extends ChannelDuplexHandler {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
+        if (silence != null) {
+            silence.cancel(false);
+        }
         if (handshake != null) {
             handshake.end();
         }

@@ -21,6 +21,8 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.raftlog.broker.api.ClientQuotas;
+import io.raftlog.broker.listener.network.HeaderLogin;
+import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
@@ -34,6 +36,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -421,7 +424,13 @@ class CallLimitsTest {
                             appending.complete(null);
                         })))
                 .build();
-        server = new CallLimits(budgets, ClientQuotas.NONE, List.of(service), timeout)
+        server = new CallLimits(
+                        budgets,
+                        ClientQuotas.NONE,
+                        List.of(service),
+                        timeout,
+                        ServerTls.off(),
+                        new HeaderLogin("default", Optional.empty()))
                 .install(NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)))
                 .bossEventLoopGroup(network)
                 .workerEventLoopGroup(network)

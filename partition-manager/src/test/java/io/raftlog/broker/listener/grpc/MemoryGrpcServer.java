@@ -7,6 +7,8 @@ import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.api.MemoryPartition;
 import io.raftlog.broker.group.hosted.HostedGroups;
+import io.raftlog.broker.listener.network.HeaderLogin;
+import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.metadata.LatestMetadata;
@@ -63,6 +65,8 @@ final class MemoryGrpcServer implements AutoCloseable {
                 executor,
                 node.budgets,
                 Duration.ofMinutes(10),
+                ServerTls.off(),
+                new HeaderLogin("default", Optional.empty()),
                 Optional.empty());
         channel = NettyChannelBuilder.forAddress("127.0.0.1", port())
                 .usePlaintext()

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.NodeAddress;
@@ -36,7 +37,7 @@ class HttpListenerTest {
 
     @BeforeEach
     void start() throws IOException {
-        listener = HttpListener.start(new NodeAddress("127.0.0.1", 0), budgets);
+        listener = HttpListener.start(new NodeAddress("127.0.0.1", 0), budgets, ServerTls.off());
         listener.serve("/page", () -> CompletableFuture.completedFuture(HttpPage.text(200, "hello")));
     }
 
@@ -196,7 +197,7 @@ class HttpListenerTest {
         // The pool never checks for stalled leases, so a slow machine causes no other evictions.
         var responses = new MemoryPool(9 << 20, 0, check -> {});
         listener.close();
-        listener = HttpListener.start(new NodeAddress("127.0.0.1", 0), withResponses(responses));
+        listener = HttpListener.start(new NodeAddress("127.0.0.1", 0), withResponses(responses), ServerTls.off());
         var page = new CompletableFuture<HttpPage>();
         listener.serve("/large", () -> page);
         var peakBytes = new AtomicLong();

@@ -111,7 +111,7 @@ public final class ServerCommand {
                 throw failure(e);
             }
             started.accept(node);
-            node.serveClusterHealth(new ClusterCheck(node.address(), config.clusterId())::check);
+            node.serveClusterHealth(new ClusterCheck(node, config)::check);
             node.ready().thenRun(() -> announce(config, node, Duration.ofNanos(System.nanoTime() - startNanos)));
             try {
                 node.stopped().get();
