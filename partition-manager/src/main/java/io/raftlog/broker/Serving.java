@@ -60,6 +60,7 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.SecurityProtos;
+import io.raftlog.protocol.v1.ListenerInfo;
 import io.raftlog.protocol.v1.NodeSecurityStatus;
 import io.raftlog.raft.PeerPort;
 import java.time.Duration;
@@ -72,6 +73,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
@@ -142,6 +144,7 @@ record Serving(
         node.resources()
                 .add(node.tasks().create("sessions", logins::endInvalidSessions))
                 .wake();
+        List<ListenerInfo> listeners = new CopyOnWriteArrayList<>();
         var shared = new Shared(
                 new Api(node.authorizer(), quotas, gate, node.meter()),
                 logins,
@@ -152,7 +155,7 @@ record Serving(
                 coordinator,
                 commands,
                 transactionGate);
-        Handlers handlers = handlers(node, storage, consensus, logs, recovery, shared);
+        Handlers handlers = handlers(node, storage, consensus, logs, recovery, shared, listeners);
         var leaderHandler = new LeaderHandler(
                 config.nodeId(),
                 shared.metadata(),
@@ -170,14 +173,18 @@ record Serving(
                 config.kafka().map(NodeConfig.KafkaListenerConfig::listeners).orElse(List.of())) {
             KafkaListener listener = startKafka(each, node, handlers, leaderHandler, creation, shared);
             kafka.add(listener);
-            kafkaAddresses.put(each.name(), each.advertised().orElse(listener.address()));
+            NodeAddress advertised = each.advertised().orElse(listener.address());
+            kafkaAddresses.put(each.name(), advertised);
+            listeners.add(info(each, advertised).setKafka(true).build());
         }
         node.measure(
                 HeapShare.FETCH_SESSIONS,
                 () -> kafka.stream().mapToLong(KafkaListener::fetchSessionBytes).sum());
         Map<String, NodeAddress> clientAddresses = new LinkedHashMap<>();
         for (NodeConfig.Listener each : config.addresses().clients()) {
-            clientAddresses.put(each.name(), startGrpc(each, node, consensus, handlers, shared));
+            NodeAddress advertised = startGrpc(each, node, consensus, handlers, shared);
+            clientAddresses.put(each.name(), advertised);
+            listeners.add(info(each, advertised).build());
         }
         long incarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
         servePeers(node, storage, consensus, gate, clientAddresses, kafkaAddresses, incarnation);
@@ -246,7 +253,8 @@ record Serving(
             Consensus consensus,
             LogMaintenance logs,
             Recovery recovery,
-            Shared shared) {
+            Shared shared,
+            List<ListenerInfo> listeners) {
         NodeConfig config = node.config();
         NodeConfig.Limits limits = config.limits();
         NodeThreads threads = node.threads();
@@ -322,7 +330,7 @@ record Serving(
                 consensus.host().peers().port(),
                 node.images(),
                 consensus.liveness()::suspects,
-                () -> securityStatus(node),
+                () -> securityStatus(node, listeners),
                 threads.requests());
         node.resources().add(securityPeers.serve());
         return new Handlers(
@@ -358,9 +366,17 @@ record Serving(
                 new SecurityStatusHandler(metadata, securityPeers, node.authorizer()));
     }
 
-    private static NodeSecurityStatus securityStatus(NodeContext node) {
+    private static ListenerInfo.Builder info(NodeConfig.Listener listener, NodeAddress advertised) {
+        return ListenerInfo.newBuilder()
+                .setName(listener.name())
+                .setAdvertised(advertised.toString())
+                .setSecured(listener.secured());
+    }
+
+    private static NodeSecurityStatus securityStatus(NodeContext node, List<ListenerInfo> listeners) {
         return NodeSecurityStatus.newBuilder()
                 .setNodeId(node.config().nodeId())
+                .addAllListeners(listeners)
                 .setHasKeys(node.security().hasKeys())
                 .setMode(SecurityProtos.toProto(node.security().mode()))
                 .build();

@@ -70,7 +70,7 @@ class BackupUnderLoadTest {
 
             acknowledged.forEach((partition, records) -> before.put(partition, new TreeMap<>(records)));
             committedBefore = Map.copyOf(committed);
-            Backup.of(client, folder.resolve("backups"), Set.of(), new Backup.Listener() {
+            Backup.of(client, folder.resolve("backups"), Set.of(), true, new Backup.Listener() {
                 @Override
                 public void onRead(int bytes) {}
 

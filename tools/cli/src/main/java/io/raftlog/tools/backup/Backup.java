@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -72,10 +73,16 @@ public final class Backup {
      * Makes a backup in a new subfolder of {@code folder}. If the backup fails, the next backup resumes it.
      *
      * @param topics the names of the topics to back up; empty for all topics
+     * @param withAccess whether a backup of all topics includes users, ACLs and quotas
      */
-    public static Result of(RaftlogClient client, Path folder, Set<String> topics, Listener listener) throws Exception {
+    public static Result of(
+            RaftlogClient client, Path folder, Set<String> topics, boolean withAccess, Listener listener)
+            throws Exception {
+        Optional<AccessCopy> access = withAccess && topics.isEmpty()
+                ? Optional.of(AccessCopy.of(client.admin().security()))
+                : Optional.empty();
         try (BackupFolder backups = BackupFolder.open(folder)) {
-            return new Backup(client, backups, topics, listener).run();
+            return new Backup(client, backups, topics, listener).run(access);
         }
     }
 
@@ -96,7 +103,7 @@ public final class Backup {
         return new Result(backup, manifest);
     }
 
-    private Result run() throws Exception {
+    private Result run(Optional<AccessCopy> access) throws Exception {
         Map<String, List<CommittedOffset>> offsets = offsets();
         Map<String, Map<String, String>> groupConfigs = Workers.await(copies.groupConfigs());
         topics = Workers.await(copies.topics()).stream()
@@ -119,7 +126,7 @@ public final class Backup {
             }
             throw e;
         }
-        Manifest all = manifest(groups(offsets), groupConfigs);
+        Manifest all = manifest(groups(offsets), groupConfigs, access);
         Manifest manifest = selectedTopics.isEmpty() ? all : all.only(selectedTopics);
         for (Topic topic : deleted) {
             FileTree.delete(BackupFolder.of(target, topic.name()));
@@ -181,11 +188,12 @@ public final class Backup {
 
     /** Writes a manifest of the finished files, so that an interrupted backup can be resumed. */
     private synchronized void checkpoint() throws IOException {
-        BackupFolder.write(target, manifest(List.of(), Map.of()));
+        BackupFolder.write(target, manifest(List.of(), Map.of(), Optional.empty()));
         lastCheckpointNanos = System.nanoTime();
     }
 
-    private Manifest manifest(List<Group> groups, Map<String, Map<String, String>> groupConfigs) {
+    private Manifest manifest(
+            List<Group> groups, Map<String, Map<String, String>> groupConfigs, Optional<AccessCopy> access) {
         return new Manifest(
                 Manifest.FORMAT,
                 client.clusterId(),
@@ -197,7 +205,8 @@ public final class Backup {
                                 .toList()))
                         .toList(),
                 groups,
-                groupConfigs);
+                groupConfigs,
+                access);
     }
 
     private List<Group> groups(Map<String, List<CommittedOffset>> offsets) {

@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -24,6 +25,7 @@ import java.util.stream.Stream;
  * @param format the format version of the manifest and the record files, currently {@value #FORMAT}
  * @param begun the start time; every record acknowledged before it is in the backup
  * @param groupConfigs the settings of groups, by group id; absent from old backups
+ * @param access users, ACLs and quotas; absent from old backups, and from those of selected topics
  */
 public record Manifest(
         int format,
@@ -31,7 +33,8 @@ public record Manifest(
         Instant begun,
         List<Topic> topics,
         List<Group> groups,
-        @JsonSetter(nulls = Nulls.AS_EMPTY) Map<String, Map<String, String>> groupConfigs) {
+        @JsonSetter(nulls = Nulls.AS_EMPTY) Map<String, Map<String, String>> groupConfigs,
+        Optional<AccessCopy> access) {
     static final String NAME = "backup.json";
     static final int FORMAT = 1;
 
@@ -106,7 +109,7 @@ public record Manifest(
 
     /**
      * Returns a manifest that is restricted to the given topics. It keeps their committed offsets, and the settings of
-     * the groups that own those offsets.
+     * the groups that own those offsets. It has no users, ACLs or quotas.
      */
     Manifest only(Set<String> names) {
         List<Group> selectedGroups = groups.stream()
@@ -125,7 +128,8 @@ public record Manifest(
                 begun,
                 topics.stream().filter(topic -> names.contains(topic.name())).toList(),
                 selectedGroups,
-                configs);
+                configs,
+                Optional.empty());
     }
 
     /** Reads a backup's manifest. If the file is damaged or has another format, the exception names the file. */

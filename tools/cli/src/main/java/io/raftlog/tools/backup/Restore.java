@@ -54,6 +54,7 @@ public final class Restore {
      * @param resume whether to resume an interrupted restore, in which case the topics may already exist
      * @param renames maps a topic's name in the backup to its name on the cluster
      * @param skipInvalidBatches whether an invalid batch is skipped, which leaves its offsets empty
+     * @param withAccess whether a restore of all topics includes users, ACLs and quotas
      */
     public record Options(
             Set<String> topics,
@@ -61,9 +62,10 @@ public final class Restore {
             Map<String, String> configs,
             boolean resume,
             Map<String, String> renames,
-            boolean skipInvalidBatches) {
+            boolean skipInvalidBatches,
+            boolean withAccess) {
         /** Restores the whole backup unchanged. */
-        public static final Options DEFAULT = new Options(Set.of(), 0, Map.of(), false, Map.of(), false);
+        public static final Options DEFAULT = new Options(Set.of(), 0, Map.of(), false, Map.of(), false, true);
     }
 
     /**
@@ -159,6 +161,19 @@ public final class Restore {
             }
         }
         return planned;
+    }
+
+    /** The users, ACLs and quotas that are restored; empty if there are none. */
+    public Optional<AccessCopy> access() {
+        return manifest.access().filter(access -> options.withAccess() && !access.isEmpty());
+    }
+
+    /** Restores users, ACLs and quotas, or only checks them. Returns notes for the operator. */
+    public List<String> restoreAccess(ChangeMode mode) throws Exception {
+        Optional<AccessCopy> access = access();
+        return access.isEmpty()
+                ? List.of()
+                : access.get().restore(client.admin().security(), mode, refusals);
     }
 
     /** Fails if the cluster has refused a part of the plan. */
@@ -262,13 +277,15 @@ public final class Restore {
     }
 
     /**
-     * Creates the topics, writes their records, and restores the groups' offsets and settings. Throws at the end if
-     * anything was refused, here or in {@link #plan}.
+     * Restores users, ACLs and quotas, creates the topics, writes their records, and restores the groups' offsets and
+     * settings. The ACLs come first, so that no record is ever readable without them. Throws at the end if anything was
+     * refused, here or in {@link #plan}.
      *
      * @param onWritten called by several threads with the number of bytes of each append
-     * @param warnings called by several threads for each skipped batch
+     * @param warnings called by several threads for each skipped batch, and for the notes of {@link #restoreAccess}
      */
     public void apply(List<TopicPlan> planned, IntConsumer onWritten, Consumer<String> warnings) throws Exception {
+        restoreAccess(ChangeMode.APPLY).forEach(warnings);
         Map<String, UUID> existing = Workers.await(client.admin().copies().topics()).stream()
                 .collect(Collectors.toMap(io.raftlog.client.admin.Topic::name, io.raftlog.client.admin.Topic::id));
         long producerId = Workers.await(client.admin().copies().newProducerId());

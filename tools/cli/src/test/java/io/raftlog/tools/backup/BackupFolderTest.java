@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -120,7 +121,9 @@ class BackupFolderTest {
         Path backup = complete(NOON, topic(ID, false, FIRST));
         var forged =
                 new Topic(name, ID, 3, false, Map.of(), topic(ID, false, FIRST).partitions());
-        BackupFolder.write(backup, new Manifest(Manifest.FORMAT, "c", NOON, List.of(forged), List.of(), Map.of()));
+        BackupFolder.write(
+                backup,
+                new Manifest(Manifest.FORMAT, "c", NOON, List.of(forged), List.of(), Map.of(), Optional.empty()));
 
         assertThatThrownBy(() -> BackupFolder.of(backup, name)).hasMessageContaining("is not a valid name");
         assertThatThrownBy(() -> BackupFolder.create(backup, name, 0)).hasMessageContaining("is not a valid name");
@@ -209,7 +212,8 @@ class BackupFolderTest {
         for (RecordFile file : topic.files().toList()) {
             Files.writeString(partition.resolve(file.name()), "records");
         }
-        Manifest manifest = new Manifest(Manifest.FORMAT, "c", NOON, List.of(topic), List.of(), Map.of());
+        Manifest manifest =
+                new Manifest(Manifest.FORMAT, "c", NOON, List.of(topic), List.of(), Map.of(), Optional.empty());
         BackupFolder.write(backup, manifest);
         return manifest;
     }

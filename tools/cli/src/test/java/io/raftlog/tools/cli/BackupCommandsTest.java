@@ -334,7 +334,7 @@ class BackupCommandsTest {
             public void warn(String line) {}
         };
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
-            assertThatThrownBy(() -> Backup.of(client, folder.resolve("full"), Set.of("large"), full))
+            assertThatThrownBy(() -> Backup.of(client, folder.resolve("full"), Set.of("large"), true, full))
                     .hasMessageContaining("No space left");
         }
         assertThat(files("full", "00000000000000000000.log")).isEmpty();
@@ -371,7 +371,7 @@ class BackupCommandsTest {
                 var admin = returning(io.raftlog.client.admin.Admin.class, client.admin(), "copies", copies);
                 RaftlogClient deceived = returning(RaftlogClient.class, client, "admin", admin);
 
-                assertThatThrownBy(() -> Backup.of(deceived, folder.resolve("deceived"), Set.of(), silent))
+                assertThatThrownBy(() -> Backup.of(deceived, folder.resolve("deceived"), Set.of(), true, silent))
                         .hasMessageContaining("is not a valid name");
             }
         }

@@ -20,7 +20,8 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "backup",
-        description = "Copy topics and the offsets of consumer groups to files, while the cluster is in use.",
+        description =
+                "Copy topics, the offsets of groups, users, ACLs and quotas to files, while the cluster is in use.",
         footer = {
             "",
             "A backup contains every record that was acknowledged before it began. Each backup is a self-contained folder",
@@ -55,6 +56,9 @@ public final class BackupCommand extends Subcommand {
             description = "Only these topics and their committed offsets. Default: all.")
     List<String> topics = List.of();
 
+    @Option(names = "--without-users", description = "Leave out users, ACLs and quotas, as --topic does.")
+    boolean withoutUsers;
+
     @Option(
             names = "--max-rate",
             paramLabel = "SIZE",
@@ -87,7 +91,7 @@ public final class BackupCommand extends Subcommand {
             }
             Runtime.getRuntime().addShutdownHook(onInterrupt);
             try {
-                return Backup.of(client(), folder, Set.copyOf(topics), listener(progress));
+                return Backup.of(client(), folder, Set.copyOf(topics), !withoutUsers, listener(progress));
             } finally {
                 Runtime.getRuntime().removeShutdownHook(onInterrupt);
             }

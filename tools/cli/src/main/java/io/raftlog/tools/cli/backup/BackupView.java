@@ -1,12 +1,14 @@
 package io.raftlog.tools.cli.backup;
 
 import io.raftlog.tools.Units;
+import io.raftlog.tools.backup.AccessCopy;
 import io.raftlog.tools.backup.Manifest;
 import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.Topic;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The summary of a backup in the output of commands.
@@ -14,10 +16,24 @@ import java.util.List;
  * @param folder the backup's folder
  * @param begun the start time; every record acknowledged before it is in the backup
  * @param groups the groups with offsets in the backup
+ * @param users the users in the backup
  */
 record BackupView(
-        String folder, Instant begun, int topics, int partitions, long records, long bytes, List<String> groups) {
+        String folder,
+        Instant begun,
+        int topics,
+        int partitions,
+        long records,
+        long bytes,
+        List<String> groups,
+        List<String> users,
+        int acls,
+        int quotas) {
     static BackupView of(Path folder, Manifest manifest) {
+        return of(folder, manifest, manifest.access());
+    }
+
+    static BackupView of(Path folder, Manifest manifest, Optional<AccessCopy> access) {
         return new BackupView(
                 folder.toString(),
                 manifest.begun(),
@@ -27,16 +43,26 @@ record BackupView(
                         .sum(),
                 manifest.topics().stream().mapToLong(Topic::records).sum(),
                 manifest.topics().stream().mapToLong(Topic::bytes).sum(),
-                manifest.groups().stream().map(Group::id).toList());
+                manifest.groups().stream().map(Group::id).toList(),
+                access.stream()
+                        .flatMap(copy -> copy.users().stream())
+                        .map(AccessCopy.UserCopy::name)
+                        .toList(),
+                access.map(copy -> copy.acls().size()).orElse(0),
+                access.map(copy -> copy.quotas().size()).orElse(0));
     }
 
     String summary() {
+        String access = users.size() + acls + quotas == 0
+                ? ""
+                : " · " + Units.plural(users.size(), "user") + " · " + Units.plural(acls, "rule") + " · "
+                        + Units.plural(quotas, "quota");
         return String.join(
                 " · ",
                 Units.plural(topics, "topic"),
                 Units.plural(partitions, "partition"),
                 Units.count(records) + " records",
                 Units.bytes(bytes),
-                "offsets of " + Units.plural(groups.size(), "group"));
+                "offsets of " + Units.plural(groups.size(), "group") + access);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.backup;
 
+import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.backup.Restore.TopicPlan;
@@ -62,6 +63,9 @@ public final class RestoreCommand extends ChangingSubcommand {
                     Units.bytes(topic.bytes()),
                     topic.expiredBytes() == 0 ? null : Units.bytes(topic.expiredBytes())));
             lines.addAll(table.lines());
+            if (!backup.users().isEmpty()) {
+                lines.add("users: " + String.join(", ", backup.users()));
+            }
             if (topics.stream().anyMatch(topic -> topic.expiredBytes() > 0)) {
                 lines.add("expired records are deleted soon after. To keep them, restore with -c retention.ms=-1");
             }
@@ -110,6 +114,9 @@ public final class RestoreCommand extends ChangingSubcommand {
             description = "Resume an interrupted or partly refused restore. The topics may already exist.")
     boolean resume;
 
+    @Option(names = "--without-users", description = "Leave out users, ACLs and quotas, as --topic does.")
+    boolean withoutUsers;
+
     @Option(names = "--apply", description = "Restore the backup.")
     boolean apply;
 
@@ -118,14 +125,17 @@ public final class RestoreCommand extends ChangingSubcommand {
         Restore restore = new Restore(
                 client(),
                 stdio().directory().resolve(folder),
-                new Restore.Options(Set.copyOf(topics), replicas, configs, resume, renames, skipInvalidBatches));
+                new Restore.Options(
+                        Set.copyOf(topics), replicas, configs, resume, renames, skipInvalidBatches, !withoutUsers));
         List<TopicPlan> planned = restore.plan();
         if (apply) {
             apply(restore, planned);
+        } else {
+            restore.restoreAccess(ChangeMode.DRY_RUN).forEach(this::say);
         }
         RestoreView view = new RestoreView(
                 apply,
-                BackupView.of(restore.backup(), restore.manifest()),
+                BackupView.of(restore.backup(), restore.manifest(), restore.access()),
                 planned.stream().map(RestoreView.Topic::of).toList());
         output().print(view, it -> it.lines(command() + " --apply"));
         restore.requireNoRefusals();

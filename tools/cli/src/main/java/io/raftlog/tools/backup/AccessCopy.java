@@ -1,0 +1,176 @@
+package io.raftlog.tools.backup;
+
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.Security;
+import io.raftlog.client.admin.User;
+import io.raftlog.client.admin.UserListing;
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.model.Acl;
+import io.raftlog.model.Quota;
+import io.raftlog.model.QuotaEntity;
+import io.raftlog.model.ScramCredential;
+import io.raftlog.model.ScramMechanism;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.tools.cli.output.CommandFailure;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The users, ACLs and quotas in a backup. The constructors refuse missing fields, because a manifest may be damaged.
+ *
+ * <p>Immutable.
+ *
+ * @param mode the mode of the cluster. It is not restored, because a mode depends on the keys of the nodes.
+ */
+public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls, List<Quota> quotas) {
+    public AccessCopy {
+        Objects.requireNonNull(mode);
+        users = List.copyOf(users);
+        acls = List.copyOf(acls);
+        quotas = List.copyOf(quotas);
+        quotas.forEach(quota -> Objects.requireNonNull(quota.entity()));
+        acls.stream()
+                .flatMap(acl -> Stream.of(
+                        acl.principal(),
+                        acl.host(),
+                        acl.operation(),
+                        acl.permissionType(),
+                        acl.resourceType(),
+                        acl.resourceName(),
+                        acl.patternType()))
+                .forEach(Objects::requireNonNull);
+    }
+
+    /** A user with its hashed password. */
+    public record UserCopy(String name, List<Credential> credentials) {
+        public UserCopy {
+            Objects.requireNonNull(name);
+            credentials = List.copyOf(credentials);
+        }
+    }
+
+    /** A {@link ScramCredential} with its bytes in Base64. */
+    public record Credential(
+            ScramMechanism mechanism, String salt, String storedKey, String serverKey, int iterations) {
+        public Credential {
+            Objects.requireNonNull(mechanism);
+            Stream.of(salt, storedKey, serverKey).forEach(Base64.getDecoder()::decode);
+        }
+
+        static Credential of(ScramCredential credential) {
+            Base64.Encoder base64 = Base64.getEncoder();
+            return new Credential(
+                    credential.mechanism(),
+                    base64.encodeToString(credential.salt()),
+                    base64.encodeToString(credential.storedKey()),
+                    base64.encodeToString(credential.serverKey()),
+                    credential.iterations());
+        }
+
+        ScramCredential decode() {
+            Base64.Decoder base64 = Base64.getDecoder();
+            return new ScramCredential(
+                    mechanism, base64.decode(salt), base64.decode(storedKey), base64.decode(serverKey), iterations);
+        }
+
+        @Override
+        public String toString() {
+            return decode().toString();
+        }
+    }
+
+    static AccessCopy of(Security security) throws Exception {
+        try {
+            List<UserCopy> users = Workers.await(security.exportUsers()).stream()
+                    .map(user -> new UserCopy(
+                            user.name(),
+                            user.credentials().stream().map(Credential::of).toList()))
+                    .toList();
+            return new AccessCopy(
+                    Workers.await(security.whoAmI()).mode(),
+                    users,
+                    Workers.await(security.listAcls()),
+                    Workers.await(security.listQuotas()));
+        } catch (RefusedException e) {
+            if (e.code() != ErrorCode.NOT_AUTHORIZED) {
+                throw e;
+            }
+            throw CommandFailure.of(
+                    e.code(), e.reason(), e.hint(), "or leave out users, ACLs and quotas:  --without-users");
+        }
+    }
+
+    public boolean isEmpty() {
+        return users.isEmpty() && acls.isEmpty() && quotas.isEmpty();
+    }
+
+    /**
+     * Adds the ACLs, and the users and quotas that the cluster lacks. Existing users and quotas are kept, because they
+     * are newer than the backup. Returns what the operator should know about the result.
+     */
+    List<String> restore(Security security, ChangeMode change, Refusals refusals) throws Exception {
+        List<String> notes = new ArrayList<>();
+        // Users come after the ACLs and only with them, so that none can log in while a rule that denies is missing.
+        if (refusals.attempt("ACLs", () -> Workers.await(security.addAcls(acls, change)))
+                .isEmpty()) {
+            refusals.advise("without their ACLs, users and quotas are not restored; --without-users leaves all out");
+            return notes;
+        }
+        refusals.run("users", () -> restoreUsers(security, change, refusals, notes));
+        refusals.run("quotas", () -> restoreQuotas(security, change, refusals));
+        SecurityMode current = Workers.await(security.whoAmI()).mode();
+        if (current.compareTo(mode) < 0) {
+            notes.add("the backup's cluster was in the mode " + mode.label() + ", but this one is in the mode "
+                    + current.label() + "; see raftlog security status");
+        } else if (mode == SecurityMode.OPEN && current != SecurityMode.OPEN) {
+            notes.add("the backup's cluster was open, so anybody could have made its users and ACLs");
+        }
+        return notes;
+    }
+
+    private void restoreUsers(Security security, ChangeMode change, Refusals refusals, List<String> notes)
+            throws Exception {
+        Set<String> existing = Workers.await(security.listUsers()).stream()
+                .map(UserListing::name)
+                .collect(Collectors.toSet());
+        List<String> kept =
+                users.stream().map(UserCopy::name).filter(existing::contains).toList();
+        if (!kept.isEmpty()) {
+            notes.add("these users exist, keep their passwords, and get the backup's ACLs: " + String.join(", ", kept));
+        }
+        for (UserCopy copy : users) {
+            if (!existing.contains(copy.name())) {
+                var user = new User(
+                        copy.name(),
+                        copy.credentials().stream().map(Credential::decode).toList());
+                refusals.run(
+                        "user \"" + Names.printable(user.name()) + "\"",
+                        () -> Workers.await(security.createUser(user, List.of(), change)));
+            }
+        }
+    }
+
+    private void restoreQuotas(Security security, ChangeMode change, Refusals refusals) throws Exception {
+        Set<QuotaEntity> existing =
+                Workers.await(security.listQuotas()).stream().map(Quota::entity).collect(Collectors.toSet());
+        for (Quota quota : quotas) {
+            if (!existing.contains(quota.entity())) {
+                refusals.run(
+                        Names.escaped(quota.entity().toString()),
+                        () -> Workers.await(security.alterQuota(
+                                quota.entity(),
+                                OptionalLong.of(quota.producerByteRate()),
+                                OptionalLong.of(quota.consumerByteRate()),
+                                change)));
+            }
+        }
+    }
+}
