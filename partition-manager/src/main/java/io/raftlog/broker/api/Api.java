@@ -89,8 +89,8 @@ public final class Api {
         return notReady(caller).or(() -> denials.isEmpty() ? Optional.empty() : Optional.of(denials.first()));
     }
 
-    /** The reason can be a notice, which is free text with names. */
-    private Optional<Refusal> notReady(Caller caller) {
+    /** Returns a refusal while the node starts or stops. Its reason can be a notice, which is free text with names. */
+    Optional<Refusal> notReady(Caller caller) {
         return gate.refusal()
                 .map(refusal -> authorizer.allows(caller, DESCRIBE.cluster())
                                 && view(caller).showsAllNames()

@@ -1,7 +1,6 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.access.Caller;
-import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.runtime.RequestException;
@@ -69,8 +68,7 @@ public final class ConfigHandler {
      */
     public CompletableFuture<?> alterTopic(
             Caller caller, String name, ConfigChange change, boolean validateOnly, RequestMetadata request) {
-        RequestException.throwIfPresent(
-                api.admit(caller, "AlterTopicConfigs", Permission.Operation.ALTER_CONFIGS.topic(name)));
+        RequestException.throwIfPresent(api.notReady(caller));
         requireName("topic", name);
         return request.image(local -> !change.isRelative() && local.topic(name).isPresent())
                 .thenCompose(image -> topics.alter(topicChange(name, change, validateOnly, image), List.of()));

@@ -1,7 +1,6 @@
 package io.raftlog.broker.api;
 
 import io.raftlog.broker.access.Caller;
-import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
@@ -91,22 +90,25 @@ public final class TopicCreation {
     }
 
     /** Fails if the name is invalid, is in use, or collides with the name of an existing topic. */
-    private CompletableFuture<Void> requireFreeName(String name) {
+    private CompletableFuture<Void> requireFreeName(Caller caller, String name) {
         MetadataImage image = metadata.image();
         // If the name collides, check again in a fresh image, because the local image may still contain a deleted
         // topic.
         return (collidingTopic(name, image).isPresent()
                         ? metadata.freshImage()
                         : CompletableFuture.completedFuture(image))
-                .thenAccept(current -> RequestException.throwIfPresent(checkName(name, current)));
+                .thenAccept(current -> RequestException.throwIfPresent(checkName(caller, name, current)));
     }
 
-    private static Optional<Refusal> checkName(String name, MetadataImage image) {
+    private Optional<Refusal> checkName(Caller caller, String name, MetadataImage image) {
         return TopicRules.checkNewName(name, image)
                 .or(() -> collidingTopic(name, image)
                         .map(other -> Refusal.of(
                                 ErrorCode.INVALID_NAME,
-                                "topic " + name + " collides with the existing topic " + other)));
+                                "topic " + name + " collides with "
+                                        + (api.view(caller).showsTopic(other)
+                                                ? "the existing topic " + other
+                                                : "an existing topic"))));
     }
 
     /**
@@ -123,7 +125,8 @@ public final class TopicCreation {
     }
 
     /**
-     * Creates a topic. This method authorizes the caller itself, because some requests create topics as a side effect.
+     * Creates a topic for a caller that has been authorized. Fails unless the node is ready, because some requests
+     * that need no ready node create topics as a side effect.
      *
      * @param topic called only if the name is valid and not in use, so that an error in the name is reported first, as
      *     in Kafka
@@ -131,8 +134,8 @@ public final class TopicCreation {
      */
     public CompletableFuture<TopicInfo> create(
             Caller caller, String name, Supplier<NewTopic> topic, Supplier<Optional<Duration>> leaderWait) {
-        RequestException.throwIfPresent(api.admit(caller, "CreateTopic", Permission.Operation.CREATE.topic(name)));
-        return requireFreeName(name)
+        RequestException.throwIfPresent(api.notReady(caller));
+        return requireFreeName(caller, name)
                 .thenApply(free -> topic.get())
                 .thenCompose(valid -> create(caller, valid.request().setName(name), valid.assignments(), leaderWait));
     }
@@ -216,8 +219,8 @@ public final class TopicCreation {
     }
 
     /**
-     * If automatic creation is enabled, starts creating each of the given topics that is missing and that the caller
-     * may create.
+     * If automatic creation is enabled, starts creating each of the given topics that is missing. The caller must have
+     * been authorized to create them.
      */
     public void createMissing(Caller caller, Collection<String> names) {
         if (!createsMissing) {
@@ -230,7 +233,7 @@ public final class TopicCreation {
                 .toList();
         for (String name : missing) {
             CompletableFuture<Void> creation = new CompletableFuture<>();
-            if (checkName(name, metadata.image()).isEmpty() && inFlight.putIfAbsent(name, creation) == null) {
+            if (checkName(caller, name, metadata.image()).isEmpty() && inFlight.putIfAbsent(name, creation) == null) {
                 createWithDefaults(caller, name).whenComplete((done, failure) -> {
                     inFlight.remove(name);
                     if (failure == null || RequestException.find(failure).isPresent()) {
@@ -255,7 +258,7 @@ public final class TopicCreation {
     }
 
     private CompletableFuture<?> createWithDefaults(Caller caller, String name) {
-        return api.admit(caller, "CreateTopic", Permission.Operation.CREATE.topic(name))
+        return api.notReady(caller)
                 .map(refusal -> new RequestException(refusal).<CreateTopicResponse>toFuture())
                 .orElseGet(() -> topics.create(
                         caller, CreateTopicRequest.newBuilder().setName(name).build(), List.of()))

@@ -110,7 +110,8 @@ final class GroupListRequests {
                         access,
                         ids -> groups.describe(context, ids),
                         group -> {
-                            if (group.protocolType().equals(ConsumerProtocol.PROTOCOL_TYPE)) {
+                            if (backend.api().authorizer().restricts(access.caller())
+                                    && group.protocolType().equals(ConsumerProtocol.PROTOCOL_TYPE)) {
                                 group.members().forEach(member -> redact(member, access));
                             }
                             return group.setAuthorizedOperations(operations(

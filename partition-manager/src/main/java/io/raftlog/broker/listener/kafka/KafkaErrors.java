@@ -26,7 +26,9 @@ final class KafkaErrors {
     /** The error for a missing permission, which depends on the type of its resource. */
     static Errors ofDenied(Permission permission) {
         Permission.Resource resource = permission.resource();
-        if (resource instanceof Permission.Resource.Topic || resource instanceof Permission.Resource.Records) {
+        if (resource instanceof Permission.Resource.Topic
+                || resource instanceof Permission.Resource.TopicId
+                || resource instanceof Permission.Resource.Records) {
             return Errors.TOPIC_AUTHORIZATION_FAILED;
         } else if (resource instanceof Permission.Resource.Group) {
             return Errors.GROUP_AUTHORIZATION_FAILED;

@@ -125,10 +125,10 @@ final class TopicDeletionRequests {
                         return handler.delete(existing, false);
                     }
                     UUID id = KafkaBackend.uuid(target.id());
-                    RegisteredTopic topic =
-                            current.topic(id).orElseThrow(() -> new RequestException(TopicRules.unknownTopicId(id)));
-                    // Leave out the explanation, which would reveal the topic's name.
-                    access.check(DELETE.topic(topic.name())).maybeThrow();
+                    if (!target.isIn(current)) {
+                        throw new RequestException(TopicRules.unknownTopicId(id));
+                    }
+                    access.require(DELETE.topic(id));
                     return handler.delete(id);
                 })
                 .thenApply(topic ->
