@@ -5,6 +5,7 @@ import io.raftlog.common.Futures;
 import io.raftlog.protocol.Refusal;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -36,7 +37,9 @@ final class ApiResults {
     static CompletableFuture<ApiMessage> attempt(
             AbstractRequest request, Supplier<CompletableFuture<ApiMessage>> action) {
         return attempt(
-                action, error -> request.getErrorResponse(error.exception()).data());
+                action,
+                error -> Objects.requireNonNull(
+                        Reply.error(request, error.exception()).message()));
     }
 
     /** Runs the action for one entry of a request, and returns its error or {@code NONE}. */

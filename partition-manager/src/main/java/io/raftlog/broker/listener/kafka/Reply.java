@@ -1,8 +1,10 @@
 package io.raftlog.broker.listener.kafka;
 
+import java.util.List;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.DescribeUserScramCredentialsRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,11 @@ record Reply(@Nullable ApiMessage message, boolean closes, Runnable done) {
      * instead.
      */
     static Reply error(AbstractRequest request, ApiException error) {
+        if (request instanceof DescribeUserScramCredentialsRequest describe
+                && describe.data().users() == null) {
+            // Kafka's class throws on the null that stands for all users. An empty list means the same.
+            describe.data().setUsers(List.of());
+        }
         var response = request.getErrorResponse(error);
         return response == null ? CLOSE : of(response.data());
     }
