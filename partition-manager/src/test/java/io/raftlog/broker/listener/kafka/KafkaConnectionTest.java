@@ -10,6 +10,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.Api;
+import io.raftlog.broker.api.ClientQuotas;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.api.MemoryPartition;
 import io.raftlog.broker.api.ServingGate;
@@ -20,6 +21,8 @@ import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.Quota;
+import io.raftlog.model.QuotaEntity;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -28,7 +31,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -49,6 +54,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
@@ -77,9 +83,17 @@ class KafkaConnectionTest {
     private static final String STARTING = "starting";
 
     private final ServingGate gate = new ServingGate();
+    private final Map<QuotaEntity, Quota> quotas = new HashMap<>();
+    private long nowNanos;
     private Executor bulkThread = Runnable::run;
     private final KafkaApis apis = new KafkaApis(
-            new Api(Authorizer.ALLOW_ALL, gate, NodeMeter.NONE), () -> 1, task -> bulkThread.execute(task));
+            new Api(
+                    Authorizer.ALLOW_ALL,
+                    new ClientQuotas(() -> quotas, NodeMeter.NONE, () -> nowNanos),
+                    gate,
+                    NodeMeter.NONE),
+            () -> 1,
+            task -> bulkThread.execute(task));
     private final Queue<Runnable> checks = new ArrayDeque<>();
     private final MemoryPool memory = new MemoryPool(1 << 20, 1 << 20, checks::add);
     private final MemoryPool responses = new MemoryPool(1 << 20, 1 << 20, checks::add);
@@ -113,6 +127,40 @@ class KafkaConnectionTest {
         assertThat(response.responses().get(0).partitions().get(0).errorCode())
                 .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
         assertThat(node.fetchMemory.usedBytes()).isZero();
+    }
+
+    @Test
+    void aQuotaChargesReceivedBytesAndPausesAClientThatIgnoresItsThrottleTime() {
+        var entity = new QuotaEntity(null, "client");
+        quotas.put(entity, new Quota(entity, 1_000, 0));
+        apis.serve(ApiKeys.PRODUCE, (context, request) -> CompletableFuture.completedFuture(new ProduceResponseData()));
+        RegisteredTopic topic = new MemoryNode().topic("t", 1);
+        ByteBuf first = produce(topic, 0, 2_000);
+        int expectedMs = first.readableBytes() - Integer.BYTES - 500;
+        connect(memory).writeInbound(produce(topic, 0, 100_000).writerIndex(100));
+        EmbeddedChannel client = connect(memory);
+
+        client.writeInbound(first, produce(topic, 0));
+        ByteBuffer response =
+                client.<ByteBuf>readOutbound().skipBytes(Integer.BYTES).nioBuffer();
+        short version = ApiKeys.PRODUCE.latestVersion();
+        ResponseHeader.parse(response, ApiKeys.PRODUCE.responseHeaderVersion(version));
+        assertThat(new ProduceResponseData(new ByteBufferAccessor(response), version).throttleTimeMs())
+                .isEqualTo(expectedMs);
+
+        advance(client, expectedMs - 1);
+        assertThat(client.outboundMessages()).isEmpty();
+        assertThat(client.config().isAutoRead()).isFalse();
+        advance(client, 1);
+        assertThat(client.outboundMessages()).hasSize(1);
+        advance(client, 1_000);
+        assertThat(client.config().isAutoRead()).isTrue();
+    }
+
+    private void advance(EmbeddedChannel client, long millis) {
+        nowNanos += TimeUnit.MILLISECONDS.toNanos(millis);
+        client.advanceTimeBy(millis, TimeUnit.MILLISECONDS);
+        client.runScheduledPendingTasks();
     }
 
     @Test

@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,29 @@ class LocalClusterTest {
         assertThat(found.nodes())
                 .allSatisfy(node -> assertThat(node.state()).isEqualTo(LocalCluster.NodeState.STOPPED));
         assertThat(found.isRunning()).isFalse();
+    }
+
+    @Test
+    void theKeysOfASecuredClusterAreFoundAgainAndDestroyedWithIt() throws IOException {
+        Path root = folder.resolve("local");
+        LocalCluster.create(root, LAYOUT.withSecure(true).withConfig(Map.of("security.superusers", "ann")));
+
+        LocalCluster found = LocalCluster.open(root).orElseThrow();
+        LocalKeys keys = found.keys().orElseThrow();
+        keys.writeClientFiles(found.kafkaServers());
+        var directory = new ClusterDirectory(root);
+        NodeProcess.configure(directory, directory.state(), directory.member(1));
+
+        assertThat(found.clientConfig().credentials()).isNotNull();
+        assertThat(Files.readAllLines(directory.node(1).resolve("node.properties")))
+                .contains("security.file=" + keys.clusterFile(), "security.superusers=ann,local");
+        assertThat(keys.caFile()).content().doesNotContain("PRIVATE KEY");
+        for (Path file : keys.files()) {
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                    .isEqualTo("rw-------");
+        }
+        found.destroy();
+        assertThat(root).doesNotExist();
     }
 
     @Test
