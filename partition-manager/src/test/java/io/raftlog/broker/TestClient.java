@@ -20,6 +20,7 @@ import io.raftlog.protocol.v1.GroupsGrpc;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.ProduceRequest;
 import io.raftlog.protocol.v1.ProduceResponse;
+import io.raftlog.protocol.v1.SecurityGrpc;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
@@ -81,6 +82,10 @@ final class TestClient implements AutoCloseable {
 
     BrokerGrpc.BrokerBlockingStub broker() {
         return BrokerGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    }
+
+    SecurityGrpc.SecurityBlockingStub security() {
+        return SecurityGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     GroupsGrpc.GroupsBlockingStub groups() {

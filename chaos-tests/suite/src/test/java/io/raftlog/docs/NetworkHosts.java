@@ -2,14 +2,17 @@ package io.raftlog.docs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftlog.common.OwnerOnly;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.fault.system.SystemTool;
+import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tools.cluster.NodeClassPath;
 import io.raftlog.tools.cluster.NodeLocation;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,7 +28,7 @@ import java.util.stream.Stream;
 
 /**
  * Simulates machines named rl1, rl2 and so on, using network, process and mount namespaces. Each machine's working
- * directory contains a raftlog archive with the real launcher, which runs the current build. Changes to {@code /etc},
+ * directory contains a raftlog archive with the real launcher, which runs the current build, and the same {@code cluster.pem}. Changes to {@code /etc},
  * {@code /opt}, {@code /usr/local} and {@code /var} are kept in memory, and discarded with the machine. Only {@code
  * /var/log} is in the test's directory, so that it can be read after a failure. Requires root; see {@link
  * #unavailable}.
@@ -51,6 +54,7 @@ final class NetworkHosts implements AutoCloseable {
             rm -rf /var/log/*
             ln -s log/journal.txt /var/journal
             tar -czf /var/download/raftlog-0.1.0.tar.gz -C "$3" raftlog-0.1.0
+            cp "$3/cluster.pem" /var/download
             cp "$4" /usr/local/bin/systemctl
             echo "$2 is on"
             exec cat
@@ -103,6 +107,9 @@ final class NetworkHosts implements AutoCloseable {
     /** @param folder the directory for the machines' files */
     static NetworkHosts on(Path folder, int count) throws IOException {
         writeDistribution(folder, "0.1.0");
+        OwnerOnly.write(
+                folder.resolve("cluster.pem"),
+                ClusterAuthority.create(Instant.now()).toPem());
         var hosts = new NetworkHosts(folder, NodeCables.create(count));
         try {
             for (int number = 1; number <= count; number++) {

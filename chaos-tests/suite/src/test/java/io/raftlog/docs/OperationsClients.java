@@ -4,18 +4,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.client.ClientConfig;
+import io.raftlog.client.Credentials;
 import io.raftlog.client.OnTruncated;
 import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
+import io.raftlog.client.Tls;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.tls.CertifiedKey;
+import io.raftlog.tls.ClusterAuthority;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -81,6 +87,7 @@ final class OperationsClients {
 
     /** Starts the program against the cluster of rl1, rl2 and rl3. Its standard error goes to {@code folder}. */
     static Running start(NetworkHosts hosts, String machine, Loss loss, Path folder) throws IOException {
+        hosts.run("rl1", "raftlog acl add load all topic '*'; raftlog acl add load all group '*'");
         // Like the nodes, clients must not cache the old address of a machine for long.
         String script = "exec \"$JAVA_HOME/bin/java\" -Xmx256m -XX:TieredStopAtLevel=1 -Dsun.net.inetaddr.ttl=5"
                 + " -Dnetworkaddress.cache.ttl=5 " + OperationsClients.class.getName()
@@ -94,19 +101,25 @@ final class OperationsClients {
     /** The arguments are the bootstrap addresses of the SDK and of Kafka's client, and a {@link Loss}. */
     public static void main(String[] arguments) throws IOException {
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> fail(failure));
-        RaftlogClient client = RaftlogClient.connect(arguments[0]);
+        ClusterAuthority authority = ClusterAuthority.read(Path.of("cluster.pem"));
+        CertifiedKey user = authority.issueUser("load", Duration.ofDays(1), Instant.now());
+        RaftlogClient client = RaftlogClient.connect(ClientConfig.of(arguments[0])
+                .withTls(Tls.trusting(authority.certificates()))
+                .withCredentials(Credentials.certificate(user.key(), user.chain())));
         client.admin()
                 .createTopic(NewTopic.of(TOPIC).withPartitions(PARTITIONS))
                 .join();
-        Map<String, Object> kafka = Map.of(
-                "bootstrap.servers",
-                arguments[1],
-                "group.id",
-                "kafka",
-                "auto.offset.reset",
-                "earliest",
-                "request.timeout.ms",
-                10_000);
+        Map<String, Object> kafka = Map.ofEntries(
+                Map.entry("bootstrap.servers", arguments[1]),
+                Map.entry("group.id", "kafka"),
+                Map.entry("auto.offset.reset", "earliest"),
+                Map.entry("request.timeout.ms", 10_000),
+                Map.entry("security.protocol", "SSL"),
+                Map.entry("ssl.truststore.type", "PEM"),
+                Map.entry("ssl.truststore.certificates", authority.certificatesPem()),
+                Map.entry("ssl.keystore.type", "PEM"),
+                Map.entry("ssl.keystore.key", user.keyPem()),
+                Map.entry("ssl.keystore.certificate.chain", user.chainPem()));
         Loss loss = Loss.valueOf(arguments[2]);
         List<Writer> writers = List.of(sdkWriter(client, loss), kafkaWriter(kafka, loss));
         List<Reader> readers = List.of(sdkReader(client, loss), kafkaReader(kafka, loss));

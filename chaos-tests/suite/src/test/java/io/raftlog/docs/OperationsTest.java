@@ -57,7 +57,7 @@ class OperationsTest {
 
             assertThat(hosts.run(
                             "rl1",
-                            "find /var/lib/raftlog /var/log/raftlog /var/backups/raftlog raftlog-bundle-*.zip"
+                            "find /var/lib/raftlog /var/log/raftlog /var/backups/raftlog /etc/raftlog/*.pem raftlog-bundle-*.zip"
                                     + " -ignore_readdir_race -perm /077"))
                     .as("files that other users can access")
                     .isEmpty();
@@ -69,7 +69,7 @@ class OperationsTest {
                             .orElseThrow()
                             .group(1));
             assertThat(hosts.run("rl1", "raftlog consume orders -e"))
-                    .isEqualTo(hosts.run("rl1", "raftlog consume orders -e -b rl4:9401"))
+                    .isEqualTo(hosts.run("rl1", "raftlog consume orders -e -b rl4:9401 --security-file cluster.pem"))
                     .containsOnlyOnce("hello");
         }
     }

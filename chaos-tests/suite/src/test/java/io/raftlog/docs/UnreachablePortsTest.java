@@ -40,7 +40,7 @@ class UnreachablePortsTest {
                     tar -xzf raftlog-*.tar.gz -C /opt
                     ln -s /opt/raftlog-* /opt/raftlog
                     cp /opt/raftlog/systemd/raftlog.service /etc/systemd/system/
-                    /opt/raftlog/bin/raftlog setup --cluster prod --nodes rl1,rl2,""" + hosts.address("rl3")));
+                    /opt/raftlog/bin/raftlog setup --security-off --cluster prod --nodes rl1,rl2,""" + hosts.address("rl3")));
 
             // Each case starts from the state that the previous one has left.
             aNodeListensWhereNoOtherCanReachIt(hosts);

@@ -130,6 +130,10 @@ public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> ex
 
     private static Optional<Path> path(Map<String, ConfigSource.Setting> settings, String key)
             throws NodeStartException {
+        // Kafka has settings that take the PEM text. Such a value must not reach the log, or a message about a path.
+        if (text(settings, key).contains("-----BEGIN")) {
+            throw broken(place(settings, key) + key + " is not a path", "write the PEM text to a file, and name that");
+        }
         try {
             return Optional.of(text(settings, key))
                     .filter(text -> !text.isEmpty())

@@ -12,6 +12,7 @@ import java.io.Reader;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,9 +84,33 @@ class ServiceTest {
         assertThat(listeners).hasSize(12).doesNotHaveDuplicates();
     }
 
+    @Test
+    void setupNeedsKeysOrSecurityOffAndKeepsThemPrivate() throws Exception {
+        TestStdio run = TestStdio.create(folder, Map.of(), "");
+        Path configuration = run.stdio().serviceConfiguration();
+        String setup = "setup --cluster prod --nodes rl.invalid --host rl.invalid";
+
+        assertThat(run.run(setup.split(" "))).isEqualTo(ExitCode.USAGE.number());
+        assertThat(run.stderr()).contains("--security-file", "--security-off");
+        assertThat(configuration).doesNotExist();
+
+        assertThat(run.run("security", "init", "keys.pem")).isZero();
+        assertThat(run.run((setup + " --security-file keys.pem").split(" ")))
+                .as(run.stderr())
+                .isZero();
+        Path copy = NodeConfig.load(configuration, Map.of(), Map.of())
+                .tls()
+                .files()
+                .orElseThrow()
+                .authority()
+                .orElseThrow();
+        assertThat(copy).hasParent(configuration.getParent()).hasSameTextualContentAs(folder.resolve("keys.pem"));
+        assertThat(Files.getPosixFilePermissions(copy)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    }
+
     private NodeConfig setup(String nodes, String host) throws NodeStartException {
         TestStdio run = TestStdio.create(folder.resolve(host), Map.of(), "");
-        assertThat(run.run("setup", "--cluster", "prod", "--nodes", nodes, "--host", host))
+        assertThat(run.run("setup", "--cluster", "prod", "--nodes", nodes, "--host", host, "--security-off"))
                 .as(run.stderr())
                 .isZero();
         return NodeConfig.load(run.stdio().serviceConfiguration(), Map.of(), Map.of());

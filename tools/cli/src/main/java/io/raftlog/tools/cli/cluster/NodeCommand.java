@@ -210,7 +210,8 @@ public final class NodeCommand {
                             "data.dir=<an empty directory>",
                             "listen=<host:port for clients>",
                             "raft.listen=<host:port for nodes>",
-                            "cluster.nodes=<as the other nodes have it>"));
+                            "cluster.nodes=<as the other nodes have it>",
+                            "security.file=<the file that the other nodes have; without one: security=off>"));
             output().print(join, Add::lines);
             return ExitCode.OK;
         }

@@ -17,13 +17,17 @@ final class Secrets {
     /** A quoted value, which may span lines in an environment file. */
     private static final Pattern QUOTED = Pattern.compile("=(?:\"[^\"]*\"|'[^']*')");
 
+    /** A private key in PEM form, up to the end of the text if it is cut short. */
+    private static final Pattern PEM_KEY =
+            Pattern.compile("(?s)-----BEGIN [A-Z ]*PRIVATE KEY.*?(-----END [A-Z ]*-----|\\z)");
+
     private static final Pattern URL_USER = Pattern.compile("://[^/\\s]*@");
 
     private Secrets() {}
 
     /** Returns the text without secret values, and without comments, which may contain anything. */
     static String redact(String text) {
-        return QUOTED.matcher(text.replaceAll("\\\\\\r?\\n", ""))
+        return QUOTED.matcher(PEM_KEY.matcher(text).replaceAll(REDACTED).replaceAll("\\\\\\r?\\n", ""))
                 .replaceAll(value -> Matcher.quoteReplacement(value.group().replaceAll("\\R", " ")))
                 .lines()
                 .map(line -> line.replaceFirst("(^\\s*[#!]|\\s#).*", ""))

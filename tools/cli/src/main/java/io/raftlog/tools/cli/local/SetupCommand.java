@@ -2,12 +2,15 @@ package io.raftlog.tools.cli.local;
 
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.config.TlsSettings;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ClusterDescription;
+import io.raftlog.common.OwnerOnly;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.DefaultPorts;
+import io.raftlog.tools.cli.command.Logins;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
@@ -19,11 +22,13 @@ import java.net.Socket;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -36,14 +41,16 @@ import picocli.CommandLine.Option;
                 "Write the node configuration for this machine. Run the same command on every machine of the cluster.",
         footer = {
             "",
-            "  raftlog setup --cluster prod --nodes rl1,rl2,rl3",
+            "  raftlog setup --cluster prod --nodes rl1,rl2,rl3 --security-file cluster.pem",
             "",
+            "Create cluster.pem once, with raftlog security init. It is copied next to the configuration.",
             "The node listens on the ports 9401 (commands and the SDK), 9092 (Kafka clients), 9480 (HTTP) and 9501 (Raft).",
             "If --nodes names a host more than once, node 2 uses 9402, 9093 and 9481, and so on.",
             "To add a machine to a running cluster, keep --nodes unchanged and give the new machine's name as --host."
         })
 public final class SetupCommand extends Subcommand {
     private static final int CONNECT_TIMEOUT_MS = 1_000;
+    private static final String SERVICE_USER = "raftlog";
     private static final List<Path> UNITS = List.of(Path.of("/etc/systemd/system"), Path.of("/lib/systemd/system"));
 
     @Option(
@@ -80,6 +87,11 @@ public final class SetupCommand extends Subcommand {
             paramLabel = "DIR",
             description = "Directory for the node's data. Default: ${DEFAULT-VALUE}.")
     Path data = Path.of("/var/lib/raftlog");
+
+    @Option(
+            names = "--security-off",
+            description = "Write security=off: everybody who reaches the node can read, write and delete everything.")
+    boolean securityOff;
 
     /**
      * The command's output with {@code -o json}.
@@ -127,7 +139,15 @@ public final class SetupCommand extends Subcommand {
         boolean sharesHost = founders.stream()
                 .anyMatch(node -> !node.equals(own) && node.host().equals(own.host()));
         addListeners(settings, sharesHost ? nodeId - 1 : 0);
-        Path written = write(settings);
+        Path written = file == null
+                ? stdio().serviceConfiguration()
+                : stdio().directory().resolve(file);
+        Path keysCopy = written.resolveSibling("cluster.pem");
+        Optional<String> keys = addSecurity(settings, keysCopy);
+        write(written, settings);
+        if (keys.isPresent() && !Files.exists(keysCopy)) {
+            install(keysCopy, keys.get(), isService(written));
+        }
         output().print(
                         new SetupView(
                                 written.toString(),
@@ -150,6 +170,51 @@ public final class SetupCommand extends Subcommand {
         }
         settings.put("kafka.listen", new NodeAddress(bindHost, DefaultPorts.KAFKA + portOffset).toString());
         settings.put("http.listen", new NodeAddress(bindHost, DefaultPorts.HTTP + portOffset).toString());
+    }
+
+    /**
+     * Adds the settings without which the node would refuse to start.
+     *
+     * @param copy where the node reads the cluster's file
+     * @return the content of the cluster's file, if one was given
+     */
+    private Optional<String> addSecurity(Map<String, String> settings, Path copy) {
+        Optional<String> keys = Optional.ofNullable(global().securityFile)
+                .or(() -> stdio().variable("RAFTLOG_SECURITY_FILE").map(Path::of))
+                .map(given ->
+                        Logins.authority(stdio().directory().resolve(given)).toPem());
+        if (keys.isPresent()) {
+            if (Files.exists(copy) && !Logins.authority(copy).toPem().equals(keys.get())) {
+                throw CommandFailure.usage(
+                        copy + " exists with other keys", "move it away, or give it as --security-file");
+            }
+            settings.put(TlsSettings.SECURITY_FILE, copy.toString());
+        }
+        if (securityOff) {
+            settings.put(TlsSettings.SECURITY, "off");
+        } else if (keys.isEmpty() && parse(settings).exposedAddress().isPresent()) {
+            throw CommandFailure.usage(
+                    "without keys, everybody who reaches this node could read, write and delete everything",
+                    "run  raftlog security init  once, copy its file to each machine, and add:  --security-file cluster.pem",
+                    "or accept that:  --security-off");
+        }
+        return keys;
+    }
+
+    /** Writes the cluster's file so that only the node's user can read it. */
+    private static void install(Path copy, String keys, boolean isService) throws IOException {
+        OwnerOnly.write(copy, keys);
+        if (isService) {
+            try {
+                Files.setOwner(
+                        copy,
+                        copy.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName(SERVICE_USER));
+            } catch (UserPrincipalNotFoundException e) {
+                throw CommandFailure.failed(
+                        "the service cannot read " + copy + ", because its user does not exist",
+                        "useradd --system " + SERVICE_USER + "; chown " + SERVICE_USER + " " + copy);
+            }
+        }
     }
 
     private static NodeConfig parse(Map<String, String> settings) {
@@ -228,10 +293,7 @@ public final class SetupCommand extends Subcommand {
     }
 
     /** Writes the node's configuration file. Refuses to replace an existing file that has different content. */
-    private Path write(Map<String, String> settings) throws IOException {
-        Path target = file == null
-                ? stdio().serviceConfiguration()
-                : stdio().directory().resolve(file);
+    private static void write(Path target, Map<String, String> settings) throws IOException {
         List<String> lines = settings.entrySet().stream()
                 .map(setting -> setting.getKey() + "=" + setting.getValue())
                 .toList();
@@ -244,7 +306,7 @@ public final class SetupCommand extends Subcommand {
         if (target.getParent() != null) {
             Files.createDirectories(target.getParent());
         }
-        return Files.write(target, lines);
+        Files.write(target, lines);
     }
 
     /**
@@ -252,9 +314,14 @@ public final class SetupCommand extends Subcommand {
      * root creates files that the service user cannot write.
      */
     private String startCommand(Path configuration) {
-        boolean isService = configuration.equals(stdio().serviceConfiguration())
+        return isService(configuration)
+                ? "systemctl enable --now raftlog"
+                : "raftlog server start --config " + configuration;
+    }
+
+    private boolean isService(Path configuration) {
+        return configuration.equals(stdio().serviceConfiguration())
                 && UNITS.stream().anyMatch(folder -> Files.exists(folder.resolve("raftlog.service")));
-        return isService ? "systemctl enable --now raftlog" : "raftlog server start --config " + configuration;
     }
 
     private static String stateOf(NodeAddress node) {

@@ -21,7 +21,9 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -30,11 +32,20 @@ final class KeyCommands {
     private KeyCommands() {}
 
     private abstract static class FileCommand extends Subcommand {
-        @Parameters(arity = "0..1", paramLabel = "FILE", description = "The cluster's file. Default: ${DEFAULT-VALUE}.")
-        Path file = Path.of("cluster.pem");
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "FILE",
+                description = "The cluster's file. Default: --security-file, else cluster.pem.")
+        @Nullable
+        Path file;
+
+        final Path file() {
+            return Objects.requireNonNullElse(
+                    file, Objects.requireNonNullElse(global().securityFile, Path.of("cluster.pem")));
+        }
 
         final Path path() {
-            return stdio().directory().resolve(file);
+            return stdio().directory().resolve(file());
         }
 
         final ClusterAuthority read() {
@@ -70,7 +81,7 @@ final class KeyCommands {
             } catch (FileAlreadyExistsException e) {
                 throw CommandFailure.usage(
                         path() + " exists already, and a cluster may depend on it",
-                        "replace its CA:  raftlog security rotate " + file,
+                        "replace its CA:  raftlog security rotate " + file(),
                         "or name a new file:  raftlog security init FILE");
             }
             output().print(
@@ -79,7 +90,7 @@ final class KeyCommands {
                                     "wrote " + created.file() + "; keep it secret: whoever can read it is admin",
                                     "copy it to each node, and set security.file to it, or give it to:"
                                             + "  raftlog setup --security-file FILE",
-                                    "clients need only its public part:  raftlog security ca " + file + " > ca.pem"));
+                                    "clients need only its public part:  raftlog security ca " + file() + " > ca.pem"));
             return ExitCode.OK;
         }
     }
@@ -120,13 +131,16 @@ final class KeyCommands {
         protected ExitCode run() throws IOException {
             ClusterAuthority before = read();
             String name = path().toString();
-            String again = "then:  raftlog security rotate " + file;
+            String again = "then:  raftlog security rotate " + file();
             Rotated rotated = switch (before.rotation()) {
                 case NONE ->
                     new Rotated(
                             name,
                             1,
-                            List.of(COPY, "give clients both CAs:  raftlog security ca " + file + " > ca.pem", again));
+                            List.of(
+                                    COPY,
+                                    "give clients both CAs:  raftlog security ca " + file() + " > ca.pem",
+                                    again));
                 case NEW_TRUSTED -> {
                     confirm("Nodes and clients that lack the new CA of step 1 will no longer connect.", "rotate");
                     yield new Rotated(name, 2, List.of(COPY, "issue the certificates of users again", again));

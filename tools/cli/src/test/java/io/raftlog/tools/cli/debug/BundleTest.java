@@ -41,6 +41,7 @@ class BundleTest {
                 "RAFTLOG_JAVA_OPTS=\"-Xmx2g -Djavax.net.ssl.trustStorePassword='a hunter2'\"",
                 "-javaagent:agent.jar=apiToken=hunter2",
                 "TLS_KEY=\"-----BEGIN\nhunter2\n-----END\"",
+                "-----BEGIN EC PRIVATE KEY-----\nhunter2\n-----END EC PRIVATE KEY-----",
                 "https_proxy=http://ann:hunter2@proxy:3128"
             })
     void secretsAreRedactedAndOtherLinesStay(String line) {
