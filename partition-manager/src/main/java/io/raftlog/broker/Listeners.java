@@ -27,7 +27,6 @@ import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.UnknownHostException;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
@@ -98,11 +97,18 @@ final class Listeners {
         }
     }
 
-    static KafkaListener kafka(NodeAddress listen, InstantSource clock, NodeBudgets budgets, KafkaBackend backend)
+    static KafkaListener kafka(NodeConfig.Listener settings, NodeContext node, Logins logins, KafkaBackend backend)
             throws NodeStartException {
+        NodeAddress listen = settings.listen();
         requireKnownHost(listen, ConfigKeys.KAFKA_LISTEN);
         try {
-            return KafkaListener.start(listen, clock, budgets, backend);
+            return KafkaListener.start(
+                    listen,
+                    node.clock(),
+                    node.budgets(),
+                    node.tlsOf(settings),
+                    settings.secured() ? Optional.of(logins) : Optional.empty(),
+                    backend);
         } catch (IOException | RuntimeException e) {
             throw refusal("the port for Kafka clients", listen, ConfigKeys.KAFKA_LISTEN, e);
         }

@@ -34,6 +34,7 @@ import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.PartitionLeaders;
 import io.raftlog.broker.cluster.ProducerIds;
 import io.raftlog.broker.cluster.liveness.HeartbeatSender;
+import io.raftlog.broker.cluster.liveness.MetadataFreshness;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
 import io.raftlog.broker.cluster.liveness.RaftPortLinks;
 import io.raftlog.broker.cluster.liveness.ReportedLeaders;
@@ -75,6 +76,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
@@ -100,6 +102,9 @@ record Serving(
     private static final Duration READ_INDEX_TIMEOUT = Duration.ofSeconds(5);
     /** How long a produce request waits for a partition leader. This is longer than a typical election. */
     private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(1);
+
+    /** A node whose metadata may be older than this takes no logins, because it cannot know of a deleted user. */
+    private static final Duration MAX_AGE_OF_USERS = Duration.ofMinutes(1);
 
     /**
      * Starts the handlers and listeners. Clients can connect as soon as this method returns, but receive retriable
@@ -135,15 +140,7 @@ record Serving(
         var transactionGate =
                 new TransactionGate(node.images(), commands, threads.timer(), threads.requests(), node.clock());
         var quotas = new ClientQuotas(() -> node.images().latest().access().quotas(), node.meter(), System::nanoTime);
-        var logins = new Logins(
-                node.security(),
-                () -> node.images().latest().access(),
-                () -> gate.refusal().isEmpty(),
-                InstantSource.system(),
-                threads.bulk());
-        node.resources()
-                .add(node.tasks().create("sessions", logins::endInvalidSessions))
-                .wake();
+        Logins logins = startLogins(node, consensus, gate);
         List<ListenerInfo> listeners = new CopyOnWriteArrayList<>();
         var shared = new Shared(
                 new Api(node.authorizer(), quotas, gate, node.meter()),
@@ -233,6 +230,41 @@ record Serving(
         node.resources().add(consensus.quorum().serve());
         node.resources().add(RaftPortLinks.servePreVotes(port, consensus.liveness()::handlePreVote));
         node.resources().add(port.serveStreams(HeartbeatSender.METHOD, heartbeats));
+    }
+
+    private static Logins startLogins(NodeContext node, Consensus consensus, ServingGate gate) {
+        Logins logins = node.resources()
+                .add(new Logins(
+                        node.security(),
+                        () -> node.images().latest().access(),
+                        () -> freshness(consensus, gate),
+                        node.config().oidc(),
+                        node.audit(),
+                        node.threads().timer(),
+                        InstantSource.system()));
+        PeriodicTask sessions = node.resources().add(node.tasks().create("sessions", logins::maintain));
+        var revision = new AtomicLong();
+        node.images().listen(image -> {
+            if (revision.getAndSet(image.access().revision()) != image.access().revision()) {
+                sessions.wake();
+            }
+        });
+        node.security().onModeChange(mode -> sessions.wake());
+        sessions.wake();
+        node.notices().add(logins::notices);
+        return logins;
+    }
+
+    private static Logins.Freshness freshness(Consensus consensus, ServingGate gate) {
+        Optional<Duration> lag = consensus.freshness().lag().map(MetadataFreshness.Lag::age);
+        if (gate.refusal().isPresent()
+                || consensus.majority().isLostFor(MAX_AGE_OF_USERS)
+                || lag.filter(age -> age.compareTo(MAX_AGE_OF_USERS) >= 0).isPresent()) {
+            return Logins.Freshness.UNUSABLE;
+        }
+        return lag.isPresent() || consensus.majority().isLostFor(Duration.ZERO)
+                ? Logins.Freshness.BEHIND
+                : Logins.Freshness.CURRENT;
     }
 
     /** The dependencies that the handlers and the listeners share. */
@@ -426,8 +458,7 @@ record Serving(
                 new ProduceRound.Factory(handlers.produce(), shared.transactionGate(), shared.metadata()),
                 new KafkaGroups(shared.coordinator(), node.images()),
                 threads.bulk());
-        KafkaListener listener =
-                node.resources().add(Listeners.kafka(settings.listen(), node.clock(), node.budgets(), backend));
+        KafkaListener listener = node.resources().add(Listeners.kafka(settings, node, shared.logins(), backend));
         address.complete(settings.advertised().orElse(listener.address()));
         LOG.info("node {} serves Kafka clients at {}", node.config().nodeId(), address.join());
         return listener;

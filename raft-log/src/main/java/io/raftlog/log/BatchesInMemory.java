@@ -17,8 +17,8 @@ record BatchesInMemory(ByteBuffer bytes) implements StoredBatches {
     }
 
     @Override
-    public void read(ByteBuffer target) {
-        target.put(bytes.slice(bytes.position(), target.remaining()));
+    public void read(ByteBuffer target, int from) {
+        target.put(bytes.slice(bytes.position() + from, target.remaining()));
     }
 
     @Override

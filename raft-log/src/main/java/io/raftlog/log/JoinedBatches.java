@@ -14,15 +14,16 @@ record JoinedBatches(StoredBatches first, StoredBatches second) implements Store
     @Override
     public ByteBuffer read() throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(sizeInBytes());
-        read(bytes);
+        read(bytes, 0);
         return bytes.flip();
     }
 
     @Override
-    public void read(ByteBuffer target) throws IOException {
-        int length = Math.min(target.remaining(), first.sizeInBytes());
-        first.read(target.slice(target.position(), length));
-        second.read(target.position(target.position() + length));
+    public void read(ByteBuffer target, int from) throws IOException {
+        int inFirst = Math.min(from, first.sizeInBytes());
+        int length = Math.min(target.remaining(), first.sizeInBytes() - inFirst);
+        first.read(target.slice(target.position(), length), inFirst);
+        second.read(target.position(target.position() + length), from - inFirst);
     }
 
     @Override

@@ -27,13 +27,13 @@ final class SegmentSlice implements StoredBatches {
     @Override
     public ByteBuffer read() throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(length);
-        read(bytes);
+        read(bytes, 0);
         return bytes.flip();
     }
 
     @Override
-    public void read(ByteBuffer target) throws IOException {
-        segment.readBytes(target, position);
+    public void read(ByteBuffer target, int from) throws IOException {
+        segment.readBytes(target, position + from);
     }
 
     @Override

@@ -24,8 +24,8 @@ public interface StoredBatches extends Closeable {
     /** Returns all bytes. Batches in a file are copied into a new buffer. */
     ByteBuffer read() throws IOException;
 
-    /** Copies the first {@code target.remaining()} bytes of the batches into {@code target}. */
-    void read(ByteBuffer target) throws IOException;
+    /** Copies {@code target.remaining()} bytes, from position {@code from} on, into {@code target}. */
+    void read(ByteBuffer target, int from) throws IOException;
 
     /** Loads the bytes into the page cache, so that {@link #transferTo} does not wait for the disk. */
     void prefetch() throws IOException;

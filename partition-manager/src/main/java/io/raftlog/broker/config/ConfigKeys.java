@@ -514,6 +514,7 @@ public final class ConfigKeys {
 
     static {
         TlsSettings.addTo(DEFINITIONS);
+        OidcSettings.addTo(DEFINITIONS);
     }
 
     private ConfigKeys() {}

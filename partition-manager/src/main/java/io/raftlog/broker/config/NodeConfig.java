@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable.
  *
  * @param http the address for health checks and metrics, or empty for none; the port may be 0
+ * @param oidc empty if the node accepts no tokens
  * @param foundingNodes the first members of the metadata group, with the addresses of their Raft ports
  * @param values the typed value of every key, including defaults; for display only
  * @param set the values that were set, by key, each with its source; for display only
@@ -42,6 +43,7 @@ public record NodeConfig(
         Optional<KafkaListenerConfig> kafka,
         Optional<NodeAddress> http,
         TlsSettings tls,
+        Optional<OidcSettings> oidc,
         Optional<Path> adminPasswordFile,
         List<String> superusers,
         List<RaftMember> foundingNodes,
@@ -245,6 +247,7 @@ public record NodeConfig(
                     kafka(addresses),
                     addresses.address(ConfigKeys.HTTP_LISTEN),
                     TlsSettings.parse(settings),
+                    OidcSettings.parse(settings),
                     text(ConfigKeys.ADMIN_PASSWORD_FILE).isEmpty()
                             ? Optional.empty()
                             : Optional.of(path(ConfigKeys.ADMIN_PASSWORD_FILE)),

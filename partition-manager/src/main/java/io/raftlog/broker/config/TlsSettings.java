@@ -128,8 +128,7 @@ public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> ex
         return certificate.map(file -> new TlsFiles.Pair(file, key.orElseThrow()));
     }
 
-    private static Optional<Path> path(Map<String, ConfigSource.Setting> settings, String key)
-            throws NodeStartException {
+    static Optional<Path> path(Map<String, ConfigSource.Setting> settings, String key) throws NodeStartException {
         // Kafka has settings that take the PEM text. Such a value must not reach the log, or a message about a path.
         if (text(settings, key).contains("-----BEGIN")) {
             throw broken(place(settings, key) + key + " is not a path", "write the PEM text to a file, and name that");
@@ -143,12 +142,12 @@ public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> ex
         }
     }
 
-    private static String text(Map<String, ConfigSource.Setting> settings, String key) {
+    static String text(Map<String, ConfigSource.Setting> settings, String key) {
         ConfigSource.Setting setting = settings.get(key);
         return setting == null ? "" : setting.value().trim();
     }
 
-    private static String place(Map<String, ConfigSource.Setting> settings, String key) {
+    static String place(Map<String, ConfigSource.Setting> settings, String key) {
         ConfigSource.Setting setting = settings.get(key);
         return setting == null ? "" : setting.place() + ": ";
     }

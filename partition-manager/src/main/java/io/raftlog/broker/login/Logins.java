@@ -1,14 +1,23 @@
 package io.raftlog.broker.login;
 
+import io.raftlog.broker.access.Audit;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.NodeSecurity;
-import io.raftlog.broker.runtime.KeyedExecutor;
+import io.raftlog.broker.config.OidcSettings;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.broker.runtime.RequestTimer;
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.access.AccessImage;
+import io.raftlog.metadata.access.AccessRules;
 import io.raftlog.metadata.access.User;
 import io.raftlog.model.ScramMechanism;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.Severity;
 import io.raftlog.tls.CertificateIdentity;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -17,110 +26,366 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the logins of all ports, and ends their sessions. Each future fails with a {@link RequestException}.
+ * Checks the logins of all client ports, and ends their sessions. No method blocks.
+ *
+ * <p>A login takes the anonymous caller of a connection. It fails with a {@link RequestException}: {@code
+ * AUTHENTICATION_FAILED} if the credential is wrong, and a retriable code if this node cannot tell. Cancelling its
+ * future abandons it. The listener must not pass on a password or a token that has arrived without TLS.
  *
  * <p>Thread-safe.
  */
-public final class Logins {
+public final class Logins implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Logins.class);
-    private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+
+    /** Strangers can keep these threads busy, so they get a quarter of the processors. */
+    private static final int THREADS = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
+
+    /** The user as which the holder of the cluster's file appears. */
+    private static final String ADMIN = "admin";
+
+    private static final String PASSWORD = "password";
+    private static final String TOKEN = "token";
+    private static final String CERTIFICATE = "certificate";
+    private static final String NONE = "none";
+
+    /** How far this node's copy of the users can be trusted. */
+    public enum Freshness {
+        CURRENT,
+        /** The copy may lack the latest changes, so a password that it does not know may still be right. */
+        BEHIND,
+        /** The copy is not loaded, or is so old that it may have deleted users. Only the admin can log in. */
+        UNUSABLE
+    }
+
+    /**
+     * A successful SCRAM login.
+     *
+     * @param serverFinal proves to the client that the server knows its credential
+     */
+    public record ScramSuccess(Session session, String serverFinal) {}
+
+    /**
+     * Whom a credential names.
+     *
+     * @param stored the user at the time of the check; a token or a certificate needs none
+     */
+    private record Identity(String name, boolean superuser, Optional<User> stored, Optional<Instant> expiry) {
+        static Identity of(AccessImage access, String name, Optional<Instant> expiry) {
+            return new Identity(name, false, access.user(name), expiry);
+        }
+    }
+
+    /** @param proof what the mechanism sends back to the client */
+    private record Verified(Identity identity, String proof) {}
+
+    /** Checks a credential without blocking. Throws, or fails with, {@link RejectedLogin}. */
+    private interface Check {
+        CompletableFuture<Verified> apply(AccessImage access);
+    }
 
     private final NodeSecurity security;
     private final Supplier<AccessImage> access;
-    private final BooleanSupplier ready;
+    private final Supplier<Freshness> freshness;
+    private final Audit audit;
     private final InstantSource clock;
-    private final KeyedExecutor hashing;
+    private final ExecutorService threads = Executors.newCachedThreadPool(DaemonThreads.numbered("raftlog-logins"));
+    private final LoginThrottle throttle;
+    private final Passwords passwords = new Passwords();
+    private final Optional<Tokens> tokens;
+    private final RejectionLog log = new RejectionLog(LOG::warn, System::nanoTime);
     private final Set<Session> sessions = ConcurrentHashMap.newKeySet();
 
-    /** @param ready whether the node's copy of the metadata has caught up */
+    /** @param clock the machine's time, by which tokens and certificates expire */
     public Logins(
             NodeSecurity security,
             Supplier<AccessImage> access,
-            BooleanSupplier ready,
-            InstantSource clock,
-            Executor executor) {
+            Supplier<Freshness> freshness,
+            Optional<OidcSettings> oidc,
+            Audit audit,
+            RequestTimer timer,
+            InstantSource clock) {
         this.security = security;
         this.access = access;
-        this.ready = ready;
+        this.freshness = freshness;
+        this.audit = audit;
         this.clock = clock;
-        this.hashing = new KeyedExecutor(executor);
+        this.throttle = new LoginThrottle(threads, THREADS, timer, System::nanoTime);
+        this.tokens = oidc.map(settings ->
+                new Tokens(settings, new IssuerKeys(new IssuerClient(settings), threads, System::nanoTime), clock));
     }
 
+    /** Whether clients must use TLS and log in. */
     public boolean requiresTls() {
         return security.mode() == SecurityMode.ENFORCE;
     }
 
-    public CompletableFuture<Session> password(Caller stranger, String name, String password) {
-        if (!ready.getAsBoolean()) {
-            return refuse(ErrorCode.LOGIN_UNAVAILABLE, "the node is starting or stopping", "try again shortly");
-        }
-        return hashing.submit(stranger.address(), () -> {
-            AccessImage image = access.get();
-            Optional<Long> epoch = image.user(name).map(User::sessionEpoch);
-            if (!image.credentialOrDecoy(name, ScramMechanism.SCRAM_SHA_512).matches(password) || epoch.isEmpty()) {
-                reject(stranger, epoch.isEmpty() ? Rejection.UNKNOWN_USER : Rejection.WRONG_PASSWORD, "");
-                return refuse(ErrorCode.AUTHENTICATION_FAILED, "wrong user name or password", "");
+    /** Whether anybody might log in. It is false only if the node has no keys, and knows that there are no users. */
+    public boolean isInUse() {
+        return security.hasKeys()
+                || freshness.get() == Freshness.UNUSABLE
+                || !access.get().users().isEmpty();
+    }
+
+    public boolean acceptsTokens() {
+        return tokens.isPresent();
+    }
+
+    public CompletableFuture<Session> password(Caller stranger, String user, String password) {
+        Check check = image -> {
+            var verified = new Verified(Identity.of(image, user, Optional.empty()), "");
+            if (passwords.isVerified(image, user, password)) {
+                return CompletableFuture.completedFuture(verified);
             }
-            return open(
-                    stranger.loggedIn(Caller.USER_PREFIX + name, false),
-                    () -> access.get().user(name).map(User::sessionEpoch).equals(epoch));
-        });
+            return throttle.compute(stranger.address(), () -> {
+                if (!passwords.verify(image, user, password)) {
+                    throw wrongPassword(image, user);
+                }
+                return verified;
+            });
+        };
+        return login(stranger, user, PASSWORD, check, (session, proof) -> session);
+    }
+
+    /** @param actAs the user that the client wants to be; empty for the one that the token names */
+    public CompletableFuture<Session> token(Caller stranger, String token, String actAs) {
+        Check check = image -> tokens.orElseThrow(
+                        () -> new RejectedLogin(Rejection.UNSUPPORTED_MECHANISM, "a token, but oidc.issuer is not set"))
+                .verify(token, computation -> throttle.compute(stranger.address(), computation))
+                .thenApply(claims -> {
+                    if (!actAs.isEmpty() && !actAs.equals(claims.user())) {
+                        throw new RejectedLogin(Rejection.OTHER_IDENTITY, "");
+                    }
+                    return new Verified(Identity.of(image, claims.user(), Optional.of(claims.expiry())), "");
+                });
+        return login(stranger, "", TOKEN, check, (session, proof) -> session);
     }
 
     public CompletableFuture<Session> token(Caller stranger, String token) {
-        reject(stranger, Rejection.UNSUPPORTED_MECHANISM, "a token");
-        return refuse(ErrorCode.AUTHENTICATION_FAILED, "this cluster accepts no tokens", "log in with a password");
+        return token(stranger, token, "");
     }
 
-    /** Logs in by the certificate, if there is one. Otherwise the caller stays anonymous, if the mode allows that. */
+    /**
+     * Answers the client's first SCRAM message.
+     *
+     * @throws RequestException as a login fails
+     */
+    public ScramChallenge beginScram(Caller stranger, ScramMechanism mechanism, String clientFirst) {
+        try {
+            requireUsableCopy();
+            return new ScramChallenge(
+                    mechanism, clientFirst, access.get(), UUID.randomUUID().toString());
+        } catch (RejectedLogin | RequestException e) {
+            throw failed(stranger, "", mechanism.mechanismName(), e);
+        }
+    }
+
+    public CompletableFuture<ScramSuccess> finishScram(Caller stranger, ScramChallenge challenge, String clientFinal) {
+        String user = challenge.user();
+        Check check = image -> CompletableFuture.completedFuture(new Verified(
+                Identity.of(image, user, Optional.empty()),
+                challenge.verify(clientFinal, image).orElseThrow(() -> wrongPassword(image, user))));
+        return login(stranger, user, challenge.mechanism().mechanismName(), check, ScramSuccess::new);
+    }
+
+    /**
+     * Logs in by the certificate, if there is one. Otherwise the caller stays anonymous, if the mode allows that. The
+     * future is already complete.
+     */
     public CompletableFuture<Session> withoutCredentials(Caller stranger, List<X509Certificate> chain) {
-        if (chain.isEmpty() && !requiresTls()) {
-            return open(stranger, () -> !requiresTls());
+        try {
+            if (!chain.isEmpty()) {
+                Session session = open(stranger, identify(chain));
+                audit.loggedIn(session.caller(), CERTIFICATE);
+                return CompletableFuture.completedFuture(session);
+            }
+            if (requiresTls()) {
+                throw new RejectedLogin(Rejection.NO_LOGIN, "");
+            }
+            return CompletableFuture.completedFuture(open(stranger, Optional.empty(), Optional.empty()));
+        } catch (RejectedLogin | RequestException e) {
+            return failed(stranger, "", chain.isEmpty() ? NONE : CERTIFICATE, e).toFuture();
         }
-        if (chain.isEmpty()) {
-            reject(stranger, Rejection.NO_LOGIN, "");
-            return refuse(ErrorCode.UNAUTHENTICATED, "the cluster requires a login", "log in as a user");
-        }
+    }
+
+    /** The admin needs no metadata, so it can still inspect and recover a cluster that has lost its majority. */
+    private Identity identify(List<X509Certificate> chain) {
         Instant expiry = chain.get(0).getNotAfter().toInstant();
-        BooleanSupplier unexpired = () -> clock.instant().isBefore(expiry);
+        if (!clock.instant().isBefore(expiry)) {
+            throw new RejectedLogin(Rejection.EXPIRED_CERTIFICATE, "");
+        }
         CertificateIdentity identity = security.identify(chain);
-        if (identity instanceof CertificateIdentity.Admin && unexpired.getAsBoolean()) {
-            return open(stranger.loggedIn(Caller.USER_PREFIX + "admin", true), unexpired);
+        if (identity instanceof CertificateIdentity.Admin) {
+            return new Identity(ADMIN, true, Optional.empty(), Optional.of(expiry));
         }
-        if (identity instanceof CertificateIdentity.User user && unexpired.getAsBoolean()) {
-            return open(stranger.loggedIn(Caller.USER_PREFIX + user.name(), false), unexpired);
+        if (identity instanceof CertificateIdentity.User user
+                && AccessRules.checkUserName(user.name()).isEmpty()) {
+            requireUsableCopy();
+            return Identity.of(access.get(), user.name(), Optional.of(expiry));
         }
-        reject(stranger, Rejection.INVALID_CERTIFICATE, "");
-        return refuse(ErrorCode.AUTHENTICATION_FAILED, "the certificate names no user, or has expired", "");
+        throw new RejectedLogin(
+                Rejection.INVALID_CERTIFICATE,
+                identity instanceof CertificateIdentity.None none ? none.reason() : "its name is not allowed");
     }
 
-    /** Tells the operator why a client was not let in. */
-    public void reject(Caller stranger, Rejection cause, String detail) {
-        LOG.debug("refused the client at {}: {} {}", stranger.connection(), cause.cause(), detail);
+    /**
+     * Runs the check of a credential through the throttle, and opens its session.
+     *
+     * @param user the name that the client claims; empty if only the check can tell
+     */
+    private <T> CompletableFuture<T> login(
+            Caller stranger, String user, String mechanism, Check check, BiFunction<Session, String, T> toResult) {
+        Optional<User> before = access.get().user(user);
+        var result = new CompletableFuture<T>();
+        CompletableFuture<Verified> checked = throttle.check(stranger.address(), user, result, () -> {
+            requireUsableCopy();
+            return check.apply(access.get());
+        });
+        checked.whenComplete((verified, failure) -> {
+            if (failure == null) {
+                Session session = open(stranger, verified.identity());
+                audit.loggedIn(session.caller(), mechanism);
+                if (!result.complete(toResult.apply(session, verified.proof()))) {
+                    session.close();
+                }
+            } else {
+                boolean isCertain = freshness.get() == Freshness.CURRENT
+                        && access.get().user(user).equals(before);
+                Throwable cause = Futures.cause(failure);
+                boolean dependsOnCopy = cause instanceof RejectedLogin rejected
+                        && (rejected.rejection() == Rejection.WRONG_PASSWORD
+                                || rejected.rejection() == Rejection.UNKNOWN_USER);
+                result.completeExceptionally(
+                        failed(stranger, user, mechanism, dependsOnCopy && !isCertain ? staleCopy() : cause));
+            }
+        });
+        return result;
     }
 
-    /** Ends the sessions that no longer hold, and returns the delay until the next call. */
-    public Duration endInvalidSessions() {
-        sessions.stream().filter(session -> !session.isValid()).forEach(Session::end);
+    private void requireUsableCopy() {
+        if (freshness.get() == Freshness.UNUSABLE) {
+            throw staleCopy();
+        }
+    }
+
+    private static RequestException staleCopy() {
+        return new RequestException(
+                ErrorCode.LOGIN_UNAVAILABLE,
+                "the node's copy of the users is not up to date",
+                "try again shortly, or use another node");
+    }
+
+    private static RejectedLogin wrongPassword(AccessImage image, String user) {
+        return new RejectedLogin(image.user(user).isPresent() ? Rejection.WRONG_PASSWORD : Rejection.UNKNOWN_USER, "");
+    }
+
+    /** Tells the operator the cause of a failed login, and returns what the client may know. */
+    private RequestException failed(Caller stranger, String user, String mechanism, Throwable cause) {
+        if (cause instanceof RejectedLogin rejected) {
+            report(stranger, user, mechanism, rejected.rejection(), rejected.detail());
+            return new RequestException(rejected.rejection().refusal());
+        }
+        if (cause instanceof RequestException unavailable) {
+            report(
+                    stranger,
+                    user,
+                    mechanism,
+                    Rejection.UNAVAILABLE,
+                    unavailable.refusal().message());
+            return unavailable;
+        }
+        // Only the type is reported, because a library's message may quote the credential.
+        report(
+                stranger,
+                user,
+                mechanism,
+                Rejection.UNAVAILABLE,
+                cause.getClass().getName());
+        return new RequestException(Rejection.UNAVAILABLE.refusal());
+    }
+
+    /**
+     * Tells the operator why a listener has not let a client in.
+     *
+     * @param detail may be empty, and may contain text of the client, but no secret
+     * @return what the client may know
+     */
+    public Refusal reject(Caller stranger, Rejection rejection, String detail) {
+        report(stranger, "", NONE, rejection, detail);
+        return rejection.refusal();
+    }
+
+    private void report(Caller stranger, String user, String mechanism, Rejection rejection, String detail) {
+        log.report(stranger.address(), stranger.listener(), user, rejection, detail);
+        audit.loginFailed(stranger, user, mechanism, rejection.cause());
+    }
+
+    private Session open(Caller stranger, Identity identity) {
+        Caller caller = stranger.loggedIn(Caller.USER_PREFIX + identity.name(), identity.superuser());
+        return open(caller, identity.stored().map(User::sessionEpoch), identity.expiry());
+    }
+
+    private Session open(Caller caller, Optional<Long> sessionEpoch, Optional<Instant> expiry) {
+        var session = new Session(caller, expiry, () -> whyInvalid(caller, sessionEpoch, expiry), sessions::remove);
+        sessions.add(session);
+        return session;
+    }
+
+    private Optional<String> whyInvalid(Caller caller, Optional<Long> sessionEpoch, Optional<Instant> expiry) {
+        if (expiry.isPresent() && !clock.instant().isBefore(expiry.get())) {
+            return Optional.of("its token or certificate has expired");
+        }
+        if (sessionEpoch.isPresent()
+                && !access.get().user(caller.user()).map(User::sessionEpoch).equals(sessionEpoch)) {
+            return Optional.of("its user was deleted or disconnected");
+        }
+        return requiresTls() && (caller.isAnonymous() || !caller.encrypted())
+                ? Optional.of("the cluster now requires TLS and a login")
+                : Optional.empty();
+    }
+
+    /** The callers of the open sessions, including anonymous ones. */
+    public List<Caller> sessions() {
+        return sessions.stream().map(Session::caller).toList();
+    }
+
+    /** Ends the sessions that no longer hold, and refreshes the caches. Returns the delay until the next call. */
+    public Duration maintain() {
+        for (Session session : sessions) {
+            Caller caller = session.caller();
+            session.endIfInvalid()
+                    .ifPresent(reason -> log.report(
+                            caller.address(), caller.listener(), caller.user(), Rejection.SESSION_ENDED, reason));
+        }
+        passwords.retain(access.get());
+        tokens.ifPresent(issuer -> issuer.keys().refresh());
         return CHECK_INTERVAL;
     }
 
-    private CompletableFuture<Session> open(Caller caller, BooleanSupplier valid) {
-        var session = new Session(caller, valid, sessions::remove);
-        sessions.add(session);
-        return CompletableFuture.completedFuture(session);
+    public List<StatusNotice> notices() {
+        return tokens.flatMap(issuer -> issuer.keys().failure()).stream()
+                .map(failure -> new StatusNotice(
+                        ErrorCode.LOGIN_UNAVAILABLE,
+                        "the keys of the OIDC issuer cannot be fetched, so tokens with a new key are not accepted: "
+                                + Names.escaped(failure),
+                        "check oidc.issuer, oidc.ca, and the network between this node and the issuer",
+                        Severity.WARNING))
+                .toList();
     }
 
-    private static CompletableFuture<Session> refuse(ErrorCode code, String message, String hint) {
-        return new RequestException(code, message, hint).toFuture();
+    @Override
+    public void close() {
+        threads.shutdownNow();
     }
 }

@@ -1,31 +1,73 @@
 package io.raftlog.broker.login;
 
-/** Why a client was not let in. The operator learns the cause; the client only if that reveals nothing. */
+import static io.raftlog.protocol.ErrorCode.AUTHENTICATION_FAILED;
+
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+
+/** Why a client is not let in. The operator learns the cause. The client learns nothing about what exists. */
 public enum Rejection {
-    UNKNOWN_USER("unknown user"),
-    WRONG_PASSWORD("wrong password"),
-    OTHER_IDENTITY("it asks to act as another user"),
-    INVALID_TOKEN("invalid token"),
-    EXPIRED_TOKEN("expired token"),
-    INVALID_CERTIFICATE("its certificate names no user"),
-    EXPIRED_CERTIFICATE("expired certificate"),
-    NO_LOGIN("it has not logged in, and the cluster requires a login"),
-    UNSUPPORTED_MECHANISM("unsupported mechanism"),
-    NO_TLS("it speaks no TLS, and this port requires it"),
-    UNEXPECTED_TLS("it speaks TLS, and this port does not"),
-    BAD_HANDSHAKE("the TLS handshake failed"),
-    MALFORMED("malformed login"),
-    TIMEOUT("it has not logged in within the time limit"),
-    UNAVAILABLE("this node cannot check logins now");
+    UNKNOWN_USER("unknown user", AUTHENTICATION_FAILED, Hidden.MESSAGE, Hidden.HINT),
+    WRONG_PASSWORD("wrong password", AUTHENTICATION_FAILED, Hidden.MESSAGE, Hidden.HINT),
+    OTHER_IDENTITY(
+            "it asks to act as another user",
+            AUTHENTICATION_FAILED,
+            "a login cannot act as another user",
+            "send no authorization id, and keep the user of a connection"),
+    INVALID_TOKEN("invalid token", AUTHENTICATION_FAILED, "the token is not valid", Hidden.SEE_LOG),
+    EXPIRED_TOKEN("expired token", AUTHENTICATION_FAILED, "the token has expired", "get a new token"),
+    INVALID_CERTIFICATE(
+            "its certificate names no user", AUTHENTICATION_FAILED, "the certificate names no user", Hidden.SEE_LOG),
+    EXPIRED_CERTIFICATE(
+            "expired certificate", AUTHENTICATION_FAILED, "the certificate has expired", "get a new certificate"),
+    NO_LOGIN(
+            "it has not logged in, and the cluster requires a login",
+            ErrorCode.UNAUTHENTICATED,
+            "the cluster requires a login",
+            "log in with a password, a token or a certificate; see raftlog user config"),
+    UNSUPPORTED_MECHANISM(
+            "unsupported mechanism",
+            AUTHENTICATION_FAILED,
+            "the node does not accept this kind of login",
+            "see raftlog user config"),
+    NO_TLS("it speaks no TLS, and this port requires it", ErrorCode.TLS_REQUIRED, "this port requires TLS", ""),
+    UNEXPECTED_TLS("it speaks TLS, and this port does not", ErrorCode.TLS_HANDSHAKE_FAILED, "this port has no TLS", ""),
+    BAD_HANDSHAKE("the TLS handshake failed", ErrorCode.TLS_HANDSHAKE_FAILED, "the TLS handshake failed", ""),
+    MALFORMED("malformed login", AUTHENTICATION_FAILED, "the login is malformed", Hidden.SEE_LOG),
+    TIMEOUT("it has not logged in within the time limit", ErrorCode.UNAUTHENTICATED, "the login took too long", ""),
+    UNAVAILABLE(
+            "this node cannot check the login now",
+            ErrorCode.LOGIN_UNAVAILABLE,
+            "the node cannot check the login now",
+            Hidden.SEE_LOG),
+    SESSION_ENDED("its session has ended", ErrorCode.SESSION_ENDED, "the session has ended", "log in again");
+
+    /** What a client is told instead of the cause. */
+    private static final class Hidden {
+        static final String MESSAGE = "wrong user name or password";
+        static final String HINT = "an admin can set a new password: raftlog user password NAME";
+        static final String SEE_LOG = "the node's log has the reason";
+    }
 
     private final String cause;
+    private final ErrorCode code;
+    private final String message;
+    private final String hint;
 
-    Rejection(String cause) {
+    Rejection(String cause, ErrorCode code, String message, String hint) {
         this.cause = cause;
+        this.code = code;
+        this.message = message;
+        this.hint = hint;
     }
 
     /** The cause as the log and the audit log name it. */
     String cause() {
         return cause;
+    }
+
+    /** What the client is told, where its protocol allows that. */
+    Refusal refusal() {
+        return new Refusal(code, message, hint);
     }
 }

@@ -269,9 +269,9 @@ public final class MemoryPartition implements LocalPartition {
         }
 
         @Override
-        public void read(ByteBuffer target) throws IOException {
+        public void read(ByteBuffer target, int from) throws IOException {
             reads.incrementAndGet();
-            batches.read(target);
+            batches.read(target, from);
         }
 
         @Override

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 /**
  * Detects from missing heartbeats that this node has lost contact with the majority of the metadata group. Such a node
- * cannot know whether its metadata is up to date. The result is only reported: it affects neither requests nor
+ * cannot know whether its metadata is up to date. The result affects new logins, but neither requests nor
  * elections.
  *
  * <p>Thread-safe.
@@ -26,11 +26,20 @@ public record MajorityContact(int nodeId, Supplier<Set<Integer>> voters, Supplie
 
     /** Returns the notice that the contact is lost; empty while this node has contact with a majority. */
     public Optional<StatusNotice> lost() {
+        return lostFor(TIMEOUT);
+    }
+
+    /** Whether the contact has been lost for at least this long. */
+    public boolean isLostFor(Duration time) {
+        return lostFor(time).isPresent();
+    }
+
+    private Optional<StatusNotice> lostFor(Duration time) {
         Set<Integer> all = voters.get();
         List<PeerHealth> others =
                 peers.get().stream().filter(peer -> all.contains(peer.nodeId())).toList();
         List<PeerHealth> silent = others.stream()
-                .filter(peer -> peer.state() != PeerHealth.State.HEARD && peer.heartbeatAgeMs() >= TIMEOUT.toMillis())
+                .filter(peer -> peer.state() != PeerHealth.State.HEARD && peer.heartbeatAgeMs() >= time.toMillis())
                 .toList();
         int inContact = others.size() - silent.size() + (all.contains(nodeId) ? 1 : 0);
         // Report nothing if no peer has gone silent. Otherwise the first node of a new cluster would report a lost

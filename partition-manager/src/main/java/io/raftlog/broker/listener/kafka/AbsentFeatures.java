@@ -27,9 +27,10 @@ final class AbsentFeatures {
     private AbsentFeatures() {}
 
     static void serveIn(KafkaApis apis) {
+        // KafkaLogin handles SASL where a login is possible. These requests arrive only on other connections.
         apis.refuse(
                 Errors.ILLEGAL_SASL_STATE,
-                "this listener has no SASL",
+                "this connection takes no login: it has begun without one, or the port has no users",
                 ApiKeys.SASL_HANDSHAKE,
                 ApiKeys.SASL_AUTHENTICATE);
         apis.refuse(

@@ -20,6 +20,10 @@ final class BatchesRegion extends AbstractReferenceCounted implements FileRegion
         this.batches = batches;
     }
 
+    StoredBatches batches() {
+        return batches;
+    }
+
     @Override
     public long transferTo(WritableByteChannel target, long position) throws IOException {
         long count = batches.transferTo(target, position);

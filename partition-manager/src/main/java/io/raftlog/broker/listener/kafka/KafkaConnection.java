@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -92,6 +93,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     private record InFlight(Received received, CompletableFuture<Reply> reply) {}
 
+    private final Caller caller;
+    /** Handles further logins; null unless the client has logged in with SASL. */
+    private final @Nullable KafkaLogin sasl;
+
     private final KafkaApis apis;
     private final ClientErrorLog errorLog;
     private final RequestFrames frames;
@@ -140,6 +145,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private Duration readTime = Duration.ZERO;
 
     KafkaConnection(
+            Caller caller,
+            @Nullable KafkaLogin sasl,
             KafkaApis apis,
             ClientErrorLog errorLog,
             RequestFrames frames,
@@ -147,6 +154,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             MemoryPool responses,
             ResumeQueue resumeQueue,
             Duration maxIdle) {
+        this.caller = caller;
+        this.sasl = sasl;
         this.slot = slot;
         this.responses = responses;
         this.resumeQueue = resumeQueue;
@@ -158,7 +167,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     }
 
     @Override
-    public void channelActive(ChannelHandlerContext context) {
+    public void handlerAdded(ChannelHandlerContext context) {
         lastActivityNanos = nanoTime(context);
         var check = context.executor()
                 .scheduleAtFixedRate(
@@ -167,7 +176,6 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                         CHECK_INTERVAL.toNanos(),
                         TimeUnit.NANOSECONDS);
         context.channel().closeFuture().addListener(closed -> check.cancel(false));
-        context.fireChannelActive();
     }
 
     private static long nanoTime(ChannelHandlerContext context) {
@@ -212,11 +220,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             closeFor(context, "sent an unsupported request:", header.apiKey() + " version " + header.apiVersion());
             return false;
         }
-        RequestContext requestContext = contextOf(
-                header,
-                Caller.anonymous(
-                        ((InetSocketAddress) context.channel().remoteAddress()).getAddress(),
-                        context.channel().id().asShortText()));
+        RequestContext requestContext = contextOf(header, caller);
         Received next;
         try {
             next = parseBody(requestContext, frame);
@@ -227,10 +231,6 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         pipelining |= !queued.isEmpty() || !inFlight.isEmpty();
         queued.add(next);
         pendingBytes += next.bytes();
-        Caller sender = CallerPrincipal.callerOf(requestContext);
-        if (!sender.isAnonymous()) {
-            slot.assignTo(sender.principal());
-        }
         slot.markActive(true);
         return true;
     }
@@ -240,6 +240,13 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
      * thread, or memory is short, both steps are deferred to a {@link BulkRequest}.
      */
     private Received parseBody(RequestContext context, Frame frame) {
+        if (sasl != null && KafkaLogin.isSasl(context.header.apiKey())) {
+            if (frame.bytes().capacity() > LoginPhase.MAX_REQUEST_BYTES) {
+                throw new IllegalArgumentException("it has more than " + LoginPhase.MAX_REQUEST_BYTES + " bytes");
+            }
+            RequestParser.Parsed parsed = RequestParser.parse(context, frame.bytes(), LoginPhase.MAX_REQUEST_BYTES);
+            return new Received(context, new KafkaRequest(context, parsed.body(), order), null, frame);
+        }
         int maxInline = BulkRequest.inlineEntries(context.header.apiKey());
         // The request's size in bytes is an upper bound for the number of its list entries: each entry and each list
         // length takes at least one byte.
@@ -378,6 +385,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     }
 
     private List<CompletableFuture<Reply>> start(ChannelHandlerContext context, List<Received> started) {
+        KafkaRequest first = started.get(0).request();
+        if (sasl != null && first != null && KafkaLogin.isSasl(first.key())) {
+            return List.of(sasl.handle(first.body()));
+        }
         BulkRequest bulk = started.get(0).bulk();
         if (bulk == null) {
             return apis.handle(started.stream()
@@ -403,13 +414,14 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     }
 
     static RequestContext contextOf(RequestHeader header, Caller caller) {
+        SecurityProtocol protocol = caller.encrypted() ? SecurityProtocol.SSL : SecurityProtocol.PLAINTEXT;
         return new RequestContext(
                 header,
                 caller.connection(),
                 caller.address(),
                 new CallerPrincipal(caller.withClientId(header.clientId())),
-                ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT),
-                SecurityProtocol.PLAINTEXT,
+                ListenerName.forSecurityProtocol(protocol),
+                protocol,
                 ClientInformation.EMPTY,
                 false);
     }
@@ -448,10 +460,10 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     private boolean send(ChannelHandlerContext context, RequestContext requestContext, Reply reply) {
         ApiMessage message = reply.message();
-        if (reply.closes()) {
-            context.flush().close();
-        }
         if (message == null) {
+            if (reply.closes()) {
+                context.flush().close();
+            }
             reply.done().run();
             return false;
         }
@@ -481,6 +493,12 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         for (Object part : response) {
             bytes += PART_OVERHEAD_BYTES + (part instanceof ByteBuf buffer ? buffer.capacity() : 0);
         }
+        boolean chunked = caller.encrypted() && response.size() > 1;
+        if (chunked) {
+            response = List.of(new ChunkedResponse(response, this::recordProgress));
+            // A socket that is full holds back one chunk that has made the channel unwritable, and less than one more.
+            bytes += 2 * ChunkedResponse.CHUNK_BYTES;
+        }
         long responseBytes = bytes;
         unflushedBytes += responseBytes;
         unflushedResponses++;
@@ -502,8 +520,18 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             }
             lastActivityNanos = nanoTime(context);
             reply.done().run();
+            // If a chunk could not be read from its file, the client would take the next response for the rest.
+            if (reply.closes() || (chunked && !written.isSuccess())) {
+                context.close();
+            }
         });
         return true;
+    }
+
+    private void recordProgress(int bytes) {
+        if (unread != null) {
+            unread.progress(bytes);
+        }
     }
 
     private void updateAutoRead(ChannelHandlerContext context) {
@@ -591,7 +619,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (cause instanceof java.io.IOException) {
+        if (cause instanceof java.io.IOException || cause.getCause() instanceof SSLException) {
             LOG.debug("lost the connection of {}", context.channel().remoteAddress(), cause);
             context.close();
         } else if (cause instanceof io.netty.handler.codec.DecoderException) {

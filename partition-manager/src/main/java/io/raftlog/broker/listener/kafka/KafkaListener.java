@@ -4,14 +4,19 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.handler.stream.ChunkedWriteHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
+import io.raftlog.broker.listener.network.ServerTls;
+import io.raftlog.broker.login.Logins;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -36,10 +41,17 @@ public final class KafkaListener implements AutoCloseable {
      * Starts the listener.
      *
      * @param clock the cluster time
+     * @param logins empty for a listener with {@code security=off}
      * @throws IOException if the address cannot be bound
      */
     public static KafkaListener start(
-            NodeAddress listen, InstantSource clock, NodeBudgets budgets, KafkaBackend backend) throws IOException {
+            NodeAddress listen,
+            InstantSource clock,
+            NodeBudgets budgets,
+            ServerTls tls,
+            Optional<Logins> logins,
+            KafkaBackend backend)
+            throws IOException {
         var fetches = new FetchRequests(backend);
         KafkaApis apis = apis(backend, fetches, clock);
         int maxRequestBytes = backend.config().kafka().orElseThrow().maxRequestBytes();
@@ -48,13 +60,36 @@ public final class KafkaListener implements AutoCloseable {
         ResumeQueue resumeQueue = new ResumeQueue();
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-kafka", true), NioIoHandler.newFactory());
-        Channel server = BoundedAcceptor.bind(listen, network, budgets.kafkaConnections(), (connection, slot) -> {
+        LoginPhase.Successor serve = (connection, slot, caller, sasl) -> {
+            if (caller.encrypted()) {
+                connection.pipeline().addLast(new ChunkedWriteHandler());
+            }
             RequestFrames frames = new RequestFrames(budgets.requests(), slot, maxRequestBytes);
             connection
                     .pipeline()
                     .addLast(
                             frames,
-                            new KafkaConnection(apis, faults, frames, slot, budgets.responses(), resumeQueue, maxIdle));
+                            new KafkaConnection(
+                                    caller,
+                                    sasl,
+                                    apis,
+                                    faults,
+                                    frames,
+                                    slot,
+                                    budgets.responses(),
+                                    resumeQueue,
+                                    maxIdle));
+        };
+        Optional<LoginPhase.Port> secured = logins.map(checks ->
+                new LoginPhase.Port(backend.listener(), checks, apis, maxIdle, InstantSource.system(), serve));
+        Channel server = BoundedAcceptor.bind(listen, network, budgets.kafkaConnections(), (connection, slot) -> {
+            if (secured.isPresent() && secured.get().logins().isInUse()) {
+                connection.pipeline().addLast(new LoginPhase(secured.get(), slot));
+                tls.addTo(connection, ServerTls.Protocol.KAFKA);
+            } else {
+                String id = connection.id().asShortText();
+                serve.takeOver(connection, slot, Caller.anonymous(slot.address(), id, backend.listener(), false), null);
+            }
         });
         return new KafkaListener(server, listen, network, fetches);
     }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable.
  *
  * @param message the response; null for a produce request with {@code acks=0}, which gets no response
- * @param closes whether to close the connection
+ * @param closes whether to close the connection, after the message if there is one
  * @param done called once the message has been sent or discarded
  */
 record Reply(@Nullable ApiMessage message, boolean closes, Runnable done) {
@@ -38,5 +38,9 @@ record Reply(@Nullable ApiMessage message, boolean closes, Runnable done) {
 
     static Reply of(ApiMessage message) {
         return new Reply(message, false, () -> {});
+    }
+
+    Reply thenClose() {
+        return new Reply(message, true, done);
     }
 }

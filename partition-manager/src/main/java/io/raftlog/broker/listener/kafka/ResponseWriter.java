@@ -108,7 +108,7 @@ final class ResponseWriter implements Writable {
     private void copy(StoredBatches batches, int size) {
         part.ensureWritable(size);
         try {
-            batches.read(part.nioBuffer(part.writerIndex(), size));
+            batches.read(part.nioBuffer(part.writerIndex(), size), 0);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -772,6 +772,8 @@ class KafkaConnectionTest {
         return new EmbeddedChannel(
                 frames,
                 new KafkaConnection(
+                        Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"),
+                        null,
                         apis,
                         new ClientErrorLog(),
                         frames,

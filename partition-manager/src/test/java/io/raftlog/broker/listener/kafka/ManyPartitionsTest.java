@@ -6,6 +6,7 @@ import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.cluster.liveness.Liveness;
+import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
@@ -14,6 +15,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -38,6 +40,8 @@ class ManyPartitionsTest {
                         new NodeAddress("127.0.0.1", 0),
                         InstantSource.system(),
                         node.budgets,
+                        ServerTls.off(),
+                        Optional.empty(),
                         MemoryBackend.of(
                                 node,
                                 liveness,

@@ -65,7 +65,7 @@ final class GroupResetOffsets extends ChangingSubcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        OffsetReset.Target target = target();
+        OffsetReset.Target target = resetTarget();
         OffsetReset.Scope scope = scope();
         OffsetReset reset = Groups.await(this, group, admin().resetOffsets(group, scope, target, mode(!apply)));
         output().print(reset, result -> new OffsetResetView(result).lines(next(result)));
@@ -81,7 +81,7 @@ final class GroupResetOffsets extends ChangingSubcommand {
         return apply ? "undo:  " + undo : "apply:  " + command() + " --apply      (undo: " + undo + ")";
     }
 
-    private OffsetReset.Target target() {
+    private OffsetReset.Target resetTarget() {
         if (where.to == null) {
             return new OffsetReset.Target.By(where.by == null ? 0 : where.by);
         }
