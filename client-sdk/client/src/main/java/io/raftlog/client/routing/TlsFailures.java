@@ -20,8 +20,12 @@ final class TlsFailures {
     /** The JDK has no exception type for a wrong host name. */
     private static final Pattern WRONG_HOST = Pattern.compile("No (subject alternative|name matching)");
 
-    /** The alerts about a certificate (RFC 8446, section 6.2), as BoringSSL and the JDK print them. */
-    private static final Pattern CERTIFICATE_ALERT = Pattern.compile("(?i)alert.*(certificate|unknown_ca)");
+    /**
+     * The alerts about a certificate (RFC 8446, section 6.2), as BoringSSL and the JDK print them. Netty's BoringSSL
+     * engine reports an unknown CA as {@code internal_error}.
+     */
+    private static final Pattern CERTIFICATE_ALERT =
+            Pattern.compile("(?i)alert.*(certificate|unknown_ca|internal_error)");
 
     private TlsFailures() {}
 

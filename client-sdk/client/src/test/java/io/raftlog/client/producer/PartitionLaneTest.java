@@ -244,6 +244,21 @@ class PartitionLaneTest {
         assertThat(failure(1).definite()).isFalse();
     }
 
+    @Test
+    void aRefusedLoginFailsBatchesAtOnceButLeavesThoseOfABrokenStreamInDoubt() {
+        pipeline();
+        lane.onDisconnect(Failure.of(ErrorCode.CONNECTION_LOST, "the session has ended"));
+        add(1);
+        sent();
+
+        lane.onDisconnect(Failure.of(ErrorCode.AUTHENTICATION_FAILED, "wrong password"));
+
+        assertThat(List.of(failure(1), failure(2), failure(3)))
+                .allMatch(failure -> failure.code() == ErrorCode.AUTHENTICATION_FAILED)
+                .map(Failure::definite)
+                .containsExactly(false, false, true);
+    }
+
     /** Sets up three batches of two records: the first is settled, the others are in flight. */
     private void pipeline() {
         lane.begin(FIRST);

@@ -1,0 +1,399 @@
+package io.raftlog.tools.cli.local;
+
+import static io.raftlog.tools.cli.local.SecuredNodes.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.raftlog.client.ClientConfig;
+import io.raftlog.client.Consumer;
+import io.raftlog.client.Credentials;
+import io.raftlog.client.Producer;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Serdes;
+import io.raftlog.client.StartFrom;
+import io.raftlog.client.Tls;
+import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.model.Acl;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tier.Slow;
+import io.raftlog.tls.CertifiedKey;
+import io.raftlog.tls.ClusterAuthority;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The SDK and an HTTP client against one node that enforces security. */
+@Slow("starts a node")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SecuredClientPortsTest {
+    private static final String PASSWORD = "correct: hörse battery";
+
+    private SecuredNodes nodes;
+    private RaftlogClient admin;
+
+    @BeforeAll
+    void start(@TempDir Path folder) throws Exception {
+        nodes = new SecuredNodes(folder);
+        nodes.start(
+                1,
+                id -> Map.of(
+                        "listen",
+                        nodes.address("default", id) + ",plain://" + nodes.address("plain", id) + ",decoy://"
+                                + nodes.address("decoy", id),
+                        "advertised",
+                        "decoy://" + nodes.address("impostor", id),
+                        "listener.plain.security",
+                        "off"));
+        admin = RaftlogClient.connect(nodes.admin());
+        admin.admin().security().createUser("shop", PASSWORD, List.of()).join();
+    }
+
+    @AfterAll
+    void stop() {
+        admin.close();
+        nodes.close();
+    }
+
+    @Test
+    void aUserWritesAndReadsWithAPassword() {
+        ClientConfig user = userOfNewTopic("orders");
+        String large = "x".repeat(300_000);
+
+        try (RaftlogClient client = RaftlogClient.connect(user);
+                Producer<String, String> producer = producer(client)) {
+            producer.send("orders", null, large).join();
+
+            assertThat(read(client, "orders", 1)).containsExactly(large);
+            assertThat(client.admin().security().whoAmI().join().principal()).isEqualTo("User:orders");
+        }
+    }
+
+    @Test
+    void aWrongPasswordAndAnUnknownUserLookAlike() {
+        RefusedException wrong = refusal(login("shop", "a guess"));
+        RefusedException unknown = refusal(login("nobody", "a guess"));
+
+        assertThat(wrong.code()).isEqualTo(ErrorCode.AUTHENTICATION_FAILED);
+        assertThat(wrong).hasMessage(unknown.getMessage()).hasMessageNotContaining("a guess");
+    }
+
+    @Test
+    void aClientWithoutALoginIsToldWhatItLacks() {
+        RefusedException plain = refusal(ClientConfig.of(List.of(nodes.address("default", 1))));
+
+        assertThat(plain.code()).isEqualTo(ErrorCode.TLS_REQUIRED);
+        assertThat(plain.hint()).contains("withTls");
+        assertThat(refusal(nodes.withoutLogin()).code()).isEqualTo(ErrorCode.UNAUTHENTICATED);
+    }
+
+    @Test
+    void aTlsClientIsToldThatAPortSpeaksNoTls() {
+        assertThat(refusal(login("shop", PASSWORD).withBootstrapServers(List.of(nodes.address("plain", 1)))))
+                .hasMessageContaining("speaks no TLS");
+    }
+
+    @Test
+    void callersOfAListenerWithoutSecurityAreAnonymous() {
+        try (RaftlogClient client = RaftlogClient.connect(ClientConfig.of(List.of(nodes.address("plain", 1))))) {
+            assertThat(client.admin().security().whoAmI().join().principal()).isEqualTo("User:ANONYMOUS");
+            assertThat(catchThrowable(client.admin().createTopic(NewTopic.of("anybody"))::join))
+                    .hasMessageContaining(ErrorCode.NOT_AUTHORIZED.label());
+        }
+    }
+
+    /** The listener "decoy" advertises the impostor's address, so its clients take the impostor for the leader. */
+    @ParameterizedTest
+    @CsvSource({"true, other.example, is not for the host name 127.0.0.1", "false, 127.0.0.1, is not from a CA"})
+    void anImpostorGetsNoPasswordAlsoIfANodeNamesItAsTheLeader(boolean sameCa, String host, String reason)
+            throws Exception {
+        ClientConfig user = userOfNewTopic("lured-" + host);
+        ClusterAuthority issuer = sameCa ? nodes.authority : ClusterAuthority.create(Instant.now());
+        NodeAddress address = nodes.address("impostor", 1);
+
+        try (var impostor = new Impostor(address, issuer.issueServer(List.of(host), Instant.now()));
+                RaftlogClient client =
+                        RaftlogClient.connect(user.withBootstrapServers(List.of(nodes.address("decoy", 1))));
+                Producer<String, String> producer = producer(client)) {
+            assertThat(refusal(user.withBootstrapServers(List.of(address)))).hasMessageContaining(reason);
+            assertThat(catchThrowable(producer.send("lured-" + host, null, "secret")::join))
+                    .cause()
+                    .isInstanceOf(RefusedException.class)
+                    .hasMessageContaining(reason);
+            assertThat(impostor.handshakes).hasValue(0);
+        }
+    }
+
+    /** A TLS server that counts the handshakes that clients complete. Without one, it can read nothing. */
+    private static final class Impostor implements AutoCloseable {
+        private static final char[] PASSPHRASE = {'x'};
+
+        final AtomicInteger handshakes = new AtomicInteger();
+        private final ServerSocket server;
+        private final Thread thread = new Thread(this::accept, "impostor");
+
+        Impostor(NodeAddress address, CertifiedKey key) throws Exception {
+            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+            store.load(null, null);
+            store.setEntry("key", SecuredNodes.entry(key), new KeyStore.PasswordProtection(PASSPHRASE));
+            KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+            keys.init(store, PASSPHRASE);
+            SSLContext tls = SSLContext.getInstance("TLS");
+            tls.init(keys.getKeyManagers(), null, null);
+            server = tls.getServerSocketFactory()
+                    .createServerSocket(address.port(), 0, InetAddress.getByName(address.host()));
+            thread.start();
+        }
+
+        private void accept() {
+            while (!server.isClosed()) {
+                try (var client = (SSLSocket) server.accept()) {
+                    client.setSoTimeout((int) SecuredNodes.TIMEOUT.toMillis());
+                    client.startHandshake();
+                    handshakes.incrementAndGet();
+                } catch (IOException expected) {
+                    // The client has refused the certificate, or the test has ended.
+                }
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            server.close();
+        }
+    }
+
+    @Test
+    void aCertificateOfAnotherCaIsRefused() {
+        CertifiedKey foreign = ClusterAuthority.create(Instant.now()).issueAdmin(Instant.now());
+
+        assertThat(refusal(
+                        nodes.withoutLogin().withCredentials(Credentials.certificate(foreign.key(), foreign.chain()))))
+                .hasMessageContaining("does not accept this client's certificate");
+    }
+
+    @Test
+    void aCommaInACommonNameDoesNotMakeAnotherUser(@TempDir Path folder) throws Exception {
+        CertifiedKey key = nodes.authority.issueUser("admin,x", Duration.ofHours(1), Instant.now());
+        Path both = Files.writeString(folder.resolve("user.pem"), key.keyPem() + key.chainPem());
+        Path ca = Files.writeString(folder.resolve("ca.pem"), nodes.authority.certificatesPem());
+        ClientConfig config =
+                nodes.withoutLogin().withTls(Tls.trusting(ca)).withCredentials(Credentials.certificate(both, both));
+
+        try (RaftlogClient client = RaftlogClient.connect(config)) {
+            assertThat(client.admin().security().whoAmI().join().principal()).isEqualTo("User:admin,x");
+        }
+    }
+
+    @Test
+    void aDisconnectedUserLosesItsRunningStreamAndFetch() {
+        try (RaftlogClient client = RaftlogClient.connect(userOfNewTopic("revoked"));
+                Producer<String, String> producer = producer(client);
+                Consumer<String, String> consumer = client.consumer(Serdes.string(), Serdes.string())
+                        .startFrom(StartFrom.beginning())
+                        .build()) {
+            producer.send("revoked", null, "before").join();
+            consumer.assignTopic("revoked");
+            eventually()
+                    .pollInSameThread()
+                    .until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty());
+
+            admin.admin()
+                    .security()
+                    .setPasswordAndDisconnect("revoked", "another long password")
+                    .join();
+
+            eventually()
+                    .pollInSameThread()
+                    .untilAsserted(() -> assertThat(catchThrowable(() -> consumer.poll(Duration.ofMillis(100))))
+                            .hasMessageContaining(ErrorCode.AUTHENTICATION_FAILED.label()));
+            assertThat(catchThrowable(producer.send("revoked", null, "after")::join))
+                    .cause()
+                    .isInstanceOf(RaftlogException.class)
+                    .hasMessageContaining(ErrorCode.AUTHENTICATION_FAILED.label());
+        }
+        assertThat(read(admin, "revoked", 1)).containsExactly("before");
+    }
+
+    @Test
+    void aClientWhoseCertificatesExpireUnderLoadLosesNothing() {
+        userOfNewTopic("renewed");
+        var issued = new AtomicInteger();
+        Credentials shortLived = Credentials.certificate(() -> SecuredNodes.entry(nodes.authority.issueUser(
+                "renewed",
+                // The first certificate is read when the client is created, and the second for its connection.
+                issued.incrementAndGet() == 2 ? Duration.ofSeconds(4) : Duration.ofHours(1),
+                Instant.now())));
+        var sent = new AtomicInteger();
+
+        try (RaftlogClient client = RaftlogClient.connect(nodes.withoutLogin().withCredentials(shortLived));
+                Producer<String, String> producer = producer(client)) {
+            eventually().pollInSameThread().until(() -> {
+                producer.send("renewed", null, String.valueOf(sent.getAndIncrement()));
+                return issued.get() > 2;
+            });
+            producer.flush();
+        }
+
+        assertThat(read(admin, "renewed", sent.get()))
+                .isEqualTo(
+                        IntStream.range(0, sent.get()).mapToObj(String::valueOf).toList());
+    }
+
+    @Test
+    void aUserGetsInWhileStalledHandshakesAreHeld() throws Exception {
+        NodeAddress port = nodes.address("default", 1);
+        List<Socket> stalled = new ArrayList<>();
+        try {
+            for (int i = 0; i < 300; i++) {
+                stalled.add(new Socket(port.host(), port.port()));
+                stalled.get(i).getOutputStream().write(new byte[] {0x16, 3, 1, 2, 0, 1});
+            }
+
+            try (RaftlogClient client = RaftlogClient.connect(login("shop", PASSWORD))) {
+                assertThat(client.admin().security().whoAmI().join().principal())
+                        .isEqualTo("User:shop");
+            }
+        } finally {
+            for (Socket socket : stalled) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    void metricsNeedALoginOverTlsAndShowOnlyWhatTheCallerMayDescribe() throws Exception {
+        userOfNewTopic("visible");
+        userOfNewTopic("hidden");
+        admin.admin()
+                .security()
+                .createUser(
+                        "prometheus",
+                        PASSWORD,
+                        List.of(
+                                allow("prometheus", Acl.Operation.DESCRIBE, Acl.ResourceType.TOPIC, "visible"),
+                                allow(
+                                        "prometheus",
+                                        Acl.Operation.DESCRIBE,
+                                        Acl.ResourceType.CLUSTER,
+                                        Acl.CLUSTER_NAME)))
+                .join();
+        try (Producer<String, String> producer = producer(admin)) {
+            producer.send("visible", null, "v").join();
+            producer.send("hidden", null, "v").join();
+        }
+
+        assertThat(get("http", "/metrics", "").statusCode()).isEqualTo(403);
+        assertThat(get("http", "/metrics", "prometheus").statusCode()).isEqualTo(403);
+        assertThat(get("https", "/metrics", "").statusCode()).isEqualTo(401);
+        assertThat(get("https", "/metrics", "shop").body()).startsWith(ErrorCode.NOT_AUTHORIZED.label());
+        assertThat(get("https", "/metrics", "prometheus").body())
+                .contains("topic=\"visible\"")
+                .doesNotContain("hidden");
+    }
+
+    @Test
+    void healthChecksNeedNoLogin() throws Exception {
+        assertThat(get("http", "/health/ready", "").statusCode()).isEqualTo(200);
+        assertThat(get("https", "/health/live", "").statusCode()).isEqualTo(200);
+        eventually().until(() -> get("http", "/health/cluster", "").statusCode() == 200);
+    }
+
+    /** Creates a topic, and a user of the same name who may do everything with it. */
+    private ClientConfig userOfNewTopic(String name) {
+        admin.admin()
+                .createTopic(NewTopic.of(name).withPartitions(1).withReplicationFactor(1))
+                .join();
+        admin.admin()
+                .security()
+                .createUser(name, PASSWORD, List.of(allow(name, Acl.Operation.ALL, Acl.ResourceType.TOPIC, name)))
+                .join();
+        return login(name, PASSWORD);
+    }
+
+    private static Acl allow(String user, Acl.Operation operation, Acl.ResourceType type, String name) {
+        return Acl.allow(user, operation, type, name, Acl.PatternType.LITERAL);
+    }
+
+    private ClientConfig login(String user, String password) {
+        return nodes.withoutLogin().withCredentials(Credentials.password(user, password));
+    }
+
+    private static RefusedException refusal(ClientConfig config) {
+        return catchThrowableOfType(
+                RefusedException.class, () -> RaftlogClient.connect(config).close());
+    }
+
+    static Producer<String, String> producer(RaftlogClient client) {
+        return client.producer(Serdes.string(), Serdes.string()).build();
+    }
+
+    /** Reads a topic from its start, until it has at least {@code count} values. */
+    static List<String> read(RaftlogClient client, String topic, int count) {
+        List<String> values = new ArrayList<>();
+        try (Consumer<String, String> consumer = client.consumer(Serdes.string(), Serdes.string())
+                .startFrom(StartFrom.beginning())
+                .build()) {
+            consumer.assignTopic(topic);
+            eventually().pollInSameThread().until(() -> {
+                consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
+                return values.size() >= count;
+            });
+        }
+        return values;
+    }
+
+    /** @param user empty to send no credentials */
+    private HttpResponse<String> get(String scheme, String path, String user) throws Exception {
+        KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
+        authorities.load(null, null);
+        authorities.setCertificateEntry("ca", nodes.authority.certificates().get(0));
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(authorities);
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(null, trust.getTrustManagers(), null);
+        HttpRequest.Builder request = HttpRequest.newBuilder(
+                        URI.create(scheme + "://" + nodes.node(1).httpAddress().orElseThrow() + path))
+                .timeout(SecuredNodes.TIMEOUT);
+        if (!user.isEmpty()) {
+            byte[] pair = (user + ":" + PASSWORD).getBytes(StandardCharsets.UTF_8);
+            request.header("Authorization", "Basic " + Base64.getEncoder().encodeToString(pair));
+        }
+        return HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .sslContext(tls)
+                .build()
+                .send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+}

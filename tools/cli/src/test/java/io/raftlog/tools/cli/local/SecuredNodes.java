@@ -1,0 +1,143 @@
+package io.raftlog.tools.cli.local;
+
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.broker.Node;
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.client.ClientConfig;
+import io.raftlog.client.Credentials;
+import io.raftlog.client.Tls;
+import io.raftlog.common.OwnerOnly;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.tls.CertifiedKey;
+import io.raftlog.tls.ClusterAuthority;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.awaitility.core.ConditionFactory;
+
+/** Nodes in this process that enforce security, for tests with the SDK. Confined to the test's thread. */
+final class SecuredNodes implements AutoCloseable {
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    /** The ports are below the ephemeral range, so that the OS does not give one away before its node binds it. */
+    private static final int MIN_PORT = 20_000;
+
+    private static final int PORTS = 10_000;
+    private static final AtomicLong NEXT_PORT =
+            new AtomicLong(ProcessHandle.current().pid() * 500);
+
+    final ClusterAuthority authority = ClusterAuthority.create(Instant.now());
+    private final Path folder;
+    private final Map<String, Integer> ports = new HashMap<>();
+    private final Map<Integer, Node> running = new TreeMap<>();
+
+    SecuredNodes(Path folder) {
+        this.folder = folder;
+    }
+
+    static ConditionFactory eventually() {
+        return await().atMost(TIMEOUT).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
+    }
+
+    /** Starts the nodes, and waits until they are ready. */
+    void start(int count, IntFunction<Map<String, String>> overrides) throws Exception {
+        Path file = folder.resolve("cluster.pem");
+        OwnerOnly.write(file, authority.toPem());
+        String founders = IntStream.rangeClosed(1, count)
+                .mapToObj(id -> id + "@" + address("raft", id))
+                .collect(Collectors.joining(","));
+        for (int id = 1; id <= count; id++) {
+            Map<String, String> settings = new HashMap<>(Map.of(
+                    "cluster.id",
+                    "test",
+                    "node.id",
+                    String.valueOf(id),
+                    "data.dir",
+                    folder.resolve("node-" + id).toString(),
+                    "cluster.nodes",
+                    founders,
+                    "listen",
+                    address("default", id).toString(),
+                    "http.listen",
+                    "127.0.0.1:0",
+                    "election.timeout.ms",
+                    "700",
+                    "peer.silence.ms",
+                    "3000",
+                    "security.file",
+                    file.toString()));
+            settings.putAll(overrides.apply(id));
+            NodeConfig config = NodeConfig.of(settings);
+            Node node = Node.start(config, (reason, cause) -> {
+                throw new AssertionError(reason, cause);
+            });
+            running.put(id, node);
+            node.serveClusterHealth(new ClusterCheck(node, config)::check);
+        }
+        for (Node node : running.values()) {
+            node.ready().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        }
+    }
+
+    Node node(int id) {
+        return Objects.requireNonNull(running.get(id));
+    }
+
+    void stop(int id) {
+        Objects.requireNonNull(running.remove(id)).close();
+    }
+
+    /** Returns a free loopback address, which stays the same for this listener of the node. */
+    NodeAddress address(String listener, int id) {
+        return new NodeAddress("127.0.0.1", ports.computeIfAbsent(listener + id, key -> freePort()));
+    }
+
+    /** A client of node 1's default listener that trusts the cluster's CA, and has no credentials. */
+    ClientConfig withoutLogin() {
+        return ClientConfig.of(List.of(address("default", 1))).withTls(Tls.trusting(authority.certificates()));
+    }
+
+    ClientConfig admin() {
+        return withoutLogin()
+                .withCredentials(Credentials.certificate(() -> entry(authority.issueAdmin(Instant.now()))));
+    }
+
+    static KeyStore.PrivateKeyEntry entry(CertifiedKey key) {
+        return new KeyStore.PrivateKeyEntry(key.key(), key.chain().toArray(X509Certificate[]::new));
+    }
+
+    private static int freePort() {
+        IOException failure = new IOException();
+        for (int attempt = 0; attempt < PORTS; attempt++) {
+            int port = MIN_PORT + (int) (NEXT_PORT.getAndIncrement() % PORTS);
+            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+                return socket.getLocalPort();
+            } catch (IOException inUse) {
+                failure = inUse;
+            }
+        }
+        throw new UncheckedIOException("no free port", failure);
+    }
+
+    @Override
+    public void close() {
+        List.copyOf(running.keySet()).forEach(this::stop);
+    }
+}
