@@ -406,7 +406,8 @@ record Serving(
     }
 
     private static NodeSecurityStatus securityStatus(NodeContext node, List<ListenerInfo> listeners) {
-        return NodeSecurityStatus.newBuilder()
+        return node.authorizer()
+                .observed()
                 .setNodeId(node.config().nodeId())
                 .addAllListeners(listeners)
                 .setHasKeys(node.security().hasKeys())

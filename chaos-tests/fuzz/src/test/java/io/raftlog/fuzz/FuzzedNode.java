@@ -14,6 +14,7 @@ import io.raftlog.fault.hostile.Target;
 import io.raftlog.fault.hostile.Victim;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.v1.AlterQuotaRequest;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CreateTopicRequest;
@@ -21,6 +22,9 @@ import io.raftlog.protocol.v1.CreateTopicResponse;
 import io.raftlog.protocol.v1.DeleteTopicRequest;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GetMetadataResponse;
+import io.raftlog.protocol.v1.ListQuotasRequest;
+import io.raftlog.protocol.v1.Quota;
+import io.raftlog.protocol.v1.SecurityGrpc;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.raft.FailStop;
 import java.io.Closeable;
@@ -171,6 +175,22 @@ final class FuzzedNode implements AutoCloseable {
 
     ClusterGrpc.ClusterBlockingStub cluster() {
         return ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS);
+    }
+
+    SecurityGrpc.SecurityBlockingStub security() {
+        return SecurityGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Removes the quotas that an input has set, because they could rightly delay later requests beyond any timeout. */
+    void removeQuotas() {
+        for (Quota quota :
+                security().listQuotas(ListQuotasRequest.getDefaultInstance()).getQuotasList()) {
+            var remove = AlterQuotaRequest.newBuilder()
+                    .setEntity(quota.getEntity())
+                    .setProducerByteRate(0)
+                    .setConsumerByteRate(0);
+            assertSuccess(security().alterQuota(remove.build()).getError());
+        }
     }
 
     Target target() {

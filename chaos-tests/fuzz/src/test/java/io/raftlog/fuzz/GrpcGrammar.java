@@ -7,10 +7,13 @@ import io.grpc.MethodDescriptor;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.raftlog.fuzz.Grammar.Template;
 import io.raftlog.fuzz.Variables.Symbol;
+import io.raftlog.model.ScramCredential;
+import io.raftlog.model.ScramMechanism;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.SecurityGrpc;
 import io.raftlog.protocol.v1.TransactionsGrpc;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +46,8 @@ record GrpcGrammar(Role role, Choices choices) {
                         BrokerGrpc.getServiceDescriptor(),
                         ClusterGrpc.getServiceDescriptor(),
                         GroupsGrpc.getServiceDescriptor(),
-                        TransactionsGrpc.getServiceDescriptor())
+                        TransactionsGrpc.getServiceDescriptor(),
+                        SecurityGrpc.getServiceDescriptor())
                 .flatMap(service -> service.getMethods().stream())
                 .forEach(method -> METHODS.put(proto(method).getName(), method));
     }
@@ -57,8 +61,13 @@ record GrpcGrammar(Role role, Choices choices) {
 
     private static List<Template> templates() {
         List<Template> templates = new ArrayList<>();
+        List<String> security = SecurityGrpc.getServiceDescriptor().getMethods().stream()
+                .map(method -> proto(method).getName())
+                .toList();
         for (String method : METHODS.keySet()) {
-            templates.add(template(method, method, predecessors(method), Role.MEMBER));
+            if (!security.contains(method)) {
+                templates.add(template(method, method, predecessors(method), Role.MEMBER));
+            }
         }
         for (String method : List.of("Produce", "CommitOffsets")) {
             templates.add(
@@ -66,6 +75,8 @@ record GrpcGrammar(Role role, Choices choices) {
         }
         templates.add(template("GroupHeartbeat+", "GroupHeartbeat", List.of("GroupHeartbeat"), Role.MEMBER));
         templates.add(template("CommitOffsets-", "CommitOffsets", List.of(), Role.STANDALONE));
+        // A saved recipe selects a template by its index, so new templates come last.
+        security.forEach(method -> templates.add(template(method, method, predecessors(method), Role.MEMBER)));
         return templates;
     }
 
@@ -79,6 +90,7 @@ record GrpcGrammar(Role role, Choices choices) {
             case "UndoReset", "DeleteGroup" -> List.of("CommitOffsets-", "ResetOffsets");
             case "AbortTransaction", "ListTransactions" -> List.of("BeginTransaction", "Produce+");
             case "Fetch", "TrimPartition" -> List.of("Produce");
+            case "AlterUser", "DeleteUser", "ListUsers", "ListAcls", "ExplainAccess" -> List.of("CreateUser");
             default -> List.of();
         };
     }
@@ -120,6 +132,16 @@ record GrpcGrammar(Role role, Choices choices) {
             case "unset_configs" -> ProtoGenerator.ABSENT;
             case "key" -> field.getFullName().contains("GroupConfigs") ? "consumer.session.timeout.ms" : null;
             case "apply" -> true;
+            default -> usualInSecurity(field);
+        };
+    }
+
+    /** Returns the values that make a credential or an ACL valid, or null for any other field. */
+    static @Nullable Object usualInSecurity(FieldDescriptor field) {
+        return switch (field.getName()) {
+            case "stored_key", "server_key" -> ByteString.copyFrom(new byte[ScramMechanism.SCRAM_SHA_256.keyBytes()]);
+            case "iterations" -> ScramCredential.MIN_ITERATIONS;
+            case "principal" -> "User:" + FuzzedNode.TOPIC;
             default -> null;
         };
     }

@@ -58,6 +58,9 @@ record GrpcTarget(FuzzedNode node) implements PortTarget {
                 throw e;
             }
         }
+        if (proto.getName().equals("AlterQuota")) {
+            node.removeQuotas();
+        }
     }
 
     private static void inspect(String name, Object value, Variables variables) {

@@ -3,6 +3,7 @@ package io.raftlog.fuzz;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Empty;
+import com.google.protobuf.Int64Value;
 import io.raftlog.fault.hostile.Bytes;
 import io.raftlog.format.Format;
 import io.raftlog.fuzz.Grammar.Template;
@@ -80,6 +81,8 @@ final class PeerGrammar {
         for (String kind : List.of("IDENTIFY", "REPLY", "FAILED", "UNKNOWN")) {
             templates.add(new Template(kind, List.of(), choices -> Inputs.named(kind, choices.bytes(new byte[1]))));
         }
+        templates.add(call("await-metadata", Int64Value.getDescriptor()));
+        templates.add(call("security-status", Empty.getDescriptor()));
         return templates;
     }
 
@@ -169,7 +172,8 @@ final class PeerGrammar {
             case "key" -> field.getFullName().contains("AlterGroupConfigs") ? "consumer.session.timeout.ms" : null;
             case "unset_configs" -> ProtoGenerator.ABSENT;
             case "accept_key_order_break" -> true;
-            default -> null;
+            case "id" -> message.equals("ChangeAccess") ? ProtoGenerator.bytes(TOPIC_ID) : null;
+            default -> GrpcGrammar.usualInSecurity(field);
         };
     }
 }

@@ -1,13 +1,19 @@
 package io.raftlog.broker.api;
 
-import io.raftlog.broker.access.Authorizer;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+
+import io.raftlog.broker.access.AclAuthorizer;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.access.AccessCodec;
 import io.raftlog.protocol.SecurityProtos;
+import io.raftlog.protocol.v1.ExplainAccessRequest;
+import io.raftlog.protocol.v1.ExplainAccessResponse;
 import io.raftlog.protocol.v1.GetSecurityStatusResponse;
 import io.raftlog.protocol.v1.NodeSecurityStatus;
+import io.raftlog.protocol.v1.Observation;
 import io.raftlog.protocol.v1.WhoAmIResponse;
 import java.util.List;
 import java.util.Set;
@@ -19,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Thread-safe.
  */
-public record SecurityStatusHandler(MetadataAccess metadata, SecurityPeers peers, Authorizer authorizer) {
+public record SecurityStatusHandler(MetadataAccess metadata, SecurityPeers peers, AclAuthorizer authorizer) {
     public WhoAmIResponse whoAmI(Caller caller) {
         return WhoAmIResponse.newBuilder()
                 .setPrincipal(caller.principal())
@@ -31,12 +37,26 @@ public record SecurityStatusHandler(MetadataAccess metadata, SecurityPeers peers
                 .build();
     }
 
-    /** Gathers the reports of all nodes. */
-    public CompletableFuture<GetSecurityStatusResponse> status(Caller caller) {
-        return metadata.freshImage().thenCompose(image -> peers.gather(image).thenApply(nodes -> status(image, nodes)));
+    public ExplainAccessResponse explain(ExplainAccessRequest request) {
+        try {
+            return authorizer.explain(request);
+        } catch (IllegalArgumentException e) {
+            throw RequestException.invalid(String.valueOf(e.getMessage()));
+        }
     }
 
-    private GetSecurityStatusResponse status(MetadataImage image, List<NodeSecurityStatus> nodes) {
+    /** Gathers the reports of all nodes, without the resources that the caller may not describe. */
+    public CompletableFuture<GetSecurityStatusResponse> status(Caller caller) {
+        return metadata.freshImage()
+                .thenCompose(image -> peers.gather(image).thenApply(nodes -> status(caller, image, nodes)));
+    }
+
+    private GetSecurityStatusResponse status(Caller caller, MetadataImage image, List<NodeSecurityStatus> reports) {
+        List<NodeSecurityStatus> nodes =
+                reports.stream().map(report -> visible(caller, report)).toList();
+        List<Observation> observed = nodes.stream()
+                .flatMap(node -> node.getObservationsList().stream())
+                .toList();
         Set<Integer> silent = new TreeSet<>(image.nodes().keySet());
         nodes.forEach(node -> silent.remove(node.getNodeId()));
         return GetSecurityStatusResponse.newBuilder()
@@ -44,6 +64,28 @@ public record SecurityStatusHandler(MetadataAccess metadata, SecurityPeers peers
                 .addAllNodes(nodes)
                 .addAllSilentNodes(silent)
                 .setUnconfirmed(AccessCodec.unconfirmed(image.access()))
+                .addAllSuggestions(SecurityProtos.aclsToProto(authorizer.suggest(observed)))
                 .build();
+    }
+
+    private NodeSecurityStatus visible(Caller caller, NodeSecurityStatus report) {
+        return report.toBuilder()
+                .clearObservations()
+                .addAllObservations(report.getObservationsList().stream()
+                        .filter(seen -> mayDescribe(caller, seen))
+                        .toList())
+                .build();
+    }
+
+    private boolean mayDescribe(Caller caller, Observation seen) {
+        String name = seen.getResourceName();
+        return authorizer.allows(
+                caller,
+                switch (seen.getResourceType()) {
+                    case TOPIC -> DESCRIBE.topic(name);
+                    case GROUP -> DESCRIBE.group(name);
+                    case TRANSACTIONAL_ID -> DESCRIBE.transactionalId(name);
+                    default -> DESCRIBE.cluster();
+                });
     }
 }

@@ -3,7 +3,9 @@ package io.raftlog.broker.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.access.AclAuthorizer;
 import io.raftlog.broker.access.Audit;
+import io.raftlog.broker.access.AuditLog;
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
@@ -216,7 +218,15 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         () -> images.latest().access().mode(),
                         Authorizer.ALLOW_ALL,
                         Audit.NONE),
-                new SecurityStatusHandler(metadata, peers, Authorizer.ALLOW_ALL));
+                new SecurityStatusHandler(
+                        metadata,
+                        peers,
+                        new AclAuthorizer(
+                                images::latest,
+                                () -> images.latest().access().mode(),
+                                Set.of(),
+                                new AuditLog(NODE, clock, lines -> {}),
+                                clock)));
     }
 
     /** @param awaitLeader how long batches wait for a leader */

@@ -44,6 +44,10 @@ final class SecurityService {
                 SecurityGrpc.getWhoAmIMethod(),
                 request -> List.of(),
                 (caller, request) -> CompletableFuture.completedFuture(status.whoAmI(caller)));
+        endpoints.unary(
+                SecurityGrpc.getExplainAccessMethod(),
+                request -> List.of(DESCRIBE.cluster()),
+                (caller, request) -> CompletableFuture.completedFuture(status.explain(request)));
         endpoints.bulk(
                 SecurityGrpc.getGetSecurityStatusMethod(),
                 request -> List.of(DESCRIBE.cluster()),
