@@ -81,6 +81,13 @@ public final class Commands {
                 .build();
     }
 
+    /** Returns a copy of a {@link #registerNode} command that puts a cluster without nodes into the mode {@code enforce}. */
+    public static Command startsEnforcing(Command registerNode) {
+        return registerNode.toBuilder()
+                .setRegisterNode(registerNode.getRegisterNode().toBuilder().setStartsEnforcing(true))
+                .build();
+    }
+
     public static Command createTopic(
             UUID topicId,
             String name,
@@ -151,15 +158,6 @@ public final class Commands {
     /** @param id random and unpredictable, such as {@link UUID#randomUUID} */
     public static Command changeAccess(UUID id, ChangeAccess.Builder change) {
         return Command.newBuilder().setAccess(change.setId(ByteStrings.of(id))).build();
-    }
-
-    /**
-     * Puts a new cluster into the mode {@code enforce}. It has no effect once a node has registered.
-     *
-     * @param id see {@link #changeAccess}
-     */
-    public static Command startEnforcing(UUID id) {
-        return changeAccess(id, ChangeAccess.newBuilder().setStartEnforcing(true));
     }
 
     public static Command allocateProducerIds(int nodeId, int count) {

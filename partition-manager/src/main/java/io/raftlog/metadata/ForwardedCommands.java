@@ -49,7 +49,6 @@ public final class ForwardedCommands {
     private static boolean isForJoining(Command command) {
         return command.hasBarrier()
                 || command.hasRegisterNode()
-                || command.getAccess().hasStartEnforcing()
                 || command.getMembership().hasReplaceMetadataReplica()
                 // A new cluster's level is raised before any node has registered. Several founding nodes may try; only
                 // the first attempt has an effect.

@@ -72,6 +72,9 @@ final class RegistrationRules {
         if (node.equals(registered)) {
             return draft.done();
         }
+        if (command.getStartsEnforcing() && draft.nodes().isEmpty()) {
+            draft.changeAccess(draft.before().access().enforcing(draft.before().version() + 1));
+        }
         draft.register(node);
         // Replicas that were stuck on a draining node may now move to the newly registered node.
         return moves.settled();

@@ -91,10 +91,6 @@ final class AccessCommands {
                         .addAllNodesWithKeys(List.of(nodesWithKeys))));
     }
 
-    Command startEnforcing() {
-        return Commands.startEnforcing(nextId());
-    }
-
     /** The command as a node in the mode {@code open} proposes it. */
     static Command unchecked(Command command) {
         return command.toBuilder()

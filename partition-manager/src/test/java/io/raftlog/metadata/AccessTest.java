@@ -26,7 +26,6 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.ScramCredential.Mechanism;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -225,11 +224,12 @@ class AccessTest {
     }
 
     @Test
-    void onlyAClusterWithoutNodesStartsEnforcing() {
-        metadata.acceptWithoutEffect(commands.startEnforcing());
+    void theFirstNodeToRegisterDecidesWhetherTheClusterStartsEnforcing() {
+        metadata.accept(Commands.startsEnforcing(MetadataFixture.registration(3, 9403)));
+        assertThat(access().mode()).isEqualTo(OPEN);
 
         var founded = new MetadataFixture();
-        founded.accept(commands.startEnforcing());
+        founded.accept(Commands.startsEnforcing(MetadataFixture.registration(1, 9401)));
 
         assertThat(founded.state.image().access().mode()).isEqualTo(ENFORCE);
     }
@@ -239,7 +239,7 @@ class AccessTest {
         createShop();
         ScramCredential decoy = access().credentialOrDecoy("nobody", SCRAM_SHA_512);
         var other = new MetadataFixture();
-        other.accept(Commands.startEnforcing(new UUID(1, 2)));
+        other.accept(commands.createUser("shop", List.of(), List.of()));
 
         metadata.accept(commands.createUser("billing", List.of(), List.of()));
 

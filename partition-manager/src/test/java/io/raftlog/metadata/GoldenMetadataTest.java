@@ -189,6 +189,9 @@ class GoldenMetadataTest {
                         .addStrays(Commands.replica(PARTITION, 3))
                         .setNowMs(7)
                         .build()));
+        commands.put(
+                "register-node-enforcing",
+                Commands.startsEnforcing(Objects.requireNonNull(commands.get("register-node"))));
         commands.putAll(accessCommands());
         return commands;
     }
@@ -208,7 +211,6 @@ class GoldenMetadataTest {
         commands.put("limit-writes", access.limitWrites(new QuotaEntity("shop", QuotaEntity.DEFAULT), 1_000));
         commands.put("limit-reads", access.limitReads(new QuotaEntity(null, "app"), 2_000));
         commands.put("set-mode", access.setMode(SecurityMode.OPEN, 9, 1, 2));
-        commands.put("start-enforcing", access.startEnforcing());
         return commands;
     }
 

@@ -65,11 +65,9 @@ public final class AccessDraft {
         mode = before.mode();
     }
 
-    /** Whether the command succeeds without an effect: it is a retry, or it is meant for a newer cluster than this. */
+    /** Whether the command succeeds without an effect: it is a retry, or a first user that comes too late. */
     public boolean isObsolete() {
-        return before.recentChanges().contains(id)
-                || (command.getCreateUser().getOnlyAsFirst() && before.hadUsers())
-                || (command.hasStartEnforcing() && (!nodes.isEmpty() || before.revision() > 0));
+        return before.recentChanges().contains(id) || (command.getCreateUser().getOnlyAsFirst() && before.hadUsers());
     }
 
     /** Applies the command to the draft. After a refusal the draft must be discarded. */
@@ -100,7 +98,7 @@ public final class AccessDraft {
                         ? new Unconfirmed(unconfirmedUsers, unconfirmedAcls, unconfirmedQuotas)
                         : Unconfirmed.NONE,
                 before.hadUsers() || !users.isEmpty(),
-                before.revision() == 0 ? id : before.secret(),
+                before.recentChanges().isEmpty() ? id : before.secret(),
                 recent.subList(Math.max(0, recent.size() - MAX_RECENT_CHANGES), recent.size()));
     }
 
@@ -113,10 +111,6 @@ public final class AccessDraft {
             case ALTER_ACLS -> alterAcls(command.getAlterAcls());
             case ALTER_QUOTA -> alterQuota(command.getAlterQuota());
             case SET_MODE -> setMode(command.getSetMode());
-            case START_ENFORCING -> {
-                mode = SecurityMode.ENFORCE;
-                yield Optional.empty();
-            }
             case CHANGE_NOT_SET -> throw new IllegalArgumentException("empty change of access");
         };
     }

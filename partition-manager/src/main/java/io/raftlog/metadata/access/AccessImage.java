@@ -26,7 +26,8 @@ import java.util.UUID;
  * @param users by name
  * @param acls the same object until an ACL changes
  * @param hadUsers whether a user was ever created
- * @param secret the random id of the first change. No caller sees it.
+ * @param secret the random id of the first {@code ChangeAccess}, which no caller sees. Until then it is zero, and there
+ *     is no user to hide.
  * @param recentChanges the ids of the latest changes, the oldest first
  */
 public record AccessImage(
@@ -57,6 +58,12 @@ public record AccessImage(
         acls = Collections.unmodifiableSortedSet(acls);
         quotas = Collections.unmodifiableSortedMap(quotas);
         recentChanges = List.copyOf(recentChanges);
+    }
+
+    /** Returns this state in the mode {@code enforce}, as a change with the given metadata version. */
+    public AccessImage enforcing(long version) {
+        return new AccessImage(
+                version, SecurityMode.ENFORCE, users, acls, quotas, unconfirmed, hadUsers, secret, recentChanges);
     }
 
     public Optional<User> user(String name) {

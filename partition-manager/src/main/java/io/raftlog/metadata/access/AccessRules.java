@@ -62,7 +62,7 @@ public final class AccessRules {
                         command.getAlterAcls().getAddList(),
                         command.getAlterAcls().getRemoveList());
             case ALTER_QUOTA -> check(command.getAlterQuota());
-            case SET_MODE, START_ENFORCING, CHANGE_NOT_SET -> Optional.empty();
+            case SET_MODE, CHANGE_NOT_SET -> Optional.empty();
         };
     }
 

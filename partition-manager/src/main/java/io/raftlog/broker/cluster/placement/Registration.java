@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -116,10 +115,9 @@ public final class Registration {
                 return Duration.ZERO;
             }
             raiseNewCluster();
-            if (state == MetadataReplica.State.OPEN && startsEnforcing.getAsBoolean()) {
-                startEnforcing();
-            }
-            MetadataReply reply = propose(Commands.registerNode(node, Format.NEWEST_LEVEL));
+            Command register = Commands.registerNode(node, Format.NEWEST_LEVEL);
+            MetadataReply reply =
+                    propose(startsEnforcing.getAsBoolean() ? Commands.startsEnforcing(register) : register);
             if (reply instanceof MetadataReply.Refused refused) {
                 refused(refused.refusal());
             } else if (reply instanceof MetadataReply.Done done) {
@@ -155,18 +153,6 @@ public final class Registration {
                 && done.version() == 0;
         if (isNew) {
             propose(Commands.raiseLevel(Format.NEWEST_LEVEL, Set.of()));
-        }
-    }
-
-    /**
-     * A node proposes only what the level in its own copy of the metadata allows. So this node first waits for the raise
-     * of the level. Otherwise the cluster could silently start open.
-     */
-    private void startEnforcing() throws InterruptedException, ExecutionException, TimeoutException {
-        if (propose(Commands.barrier()) instanceof MetadataReply.Done done
-                && await(done.version()).nodes().isEmpty()
-                && propose(Commands.startEnforcing(UUID.randomUUID())) instanceof MetadataReply.Refused refused) {
-            throw new ExecutionException(new NodeStartException(refused.refusal()));
         }
     }
 
