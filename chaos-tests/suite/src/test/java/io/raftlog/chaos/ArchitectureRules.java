@@ -146,9 +146,7 @@ class ArchitectureRules {
                 .resideOutsideOfPackage("io.raftlog.broker.group.hosted..")
                 .should()
                 .dependOnClassesThat(resideInAPackage("io.raftlog.broker.group.hosted..")
-                        .and(DescribedPredicate.not(simpleName("HostedGroups")
-                                .or(simpleName("KafkaGroups"))
-                                .or(simpleName("CallerPrincipal")))))
+                        .and(DescribedPredicate.not(simpleName("HostedGroups").or(simpleName("KafkaGroups")))))
                 .check(PRODUCTION);
     }
 

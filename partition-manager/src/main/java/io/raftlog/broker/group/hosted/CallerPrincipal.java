@@ -2,7 +2,6 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.access.Caller;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
-import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 
 /**
  * A {@link Caller} as the principal of Kafka's request context (KIP-189). Kafka's classes pass only that context around,
@@ -10,16 +9,15 @@ import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
  *
  * <p>Immutable.
  */
-public final class CallerPrincipal extends KafkaPrincipal {
+final class CallerPrincipal extends KafkaPrincipal {
     private final Caller caller;
 
-    public CallerPrincipal(Caller caller) {
+    CallerPrincipal(Caller caller) {
         super(USER_TYPE, caller.user());
         this.caller = caller;
     }
 
-    /** Returns the caller of a request whose context has such a principal. */
-    public static Caller callerOf(AuthorizableRequestContext context) {
-        return ((CallerPrincipal) context.principal()).caller;
+    Caller caller() {
+        return caller;
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
 import io.raftlog.broker.runtime.RequestException;
@@ -83,6 +84,7 @@ import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorOperationExceptionHelper;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
@@ -91,6 +93,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.api.assignor.PartitionAssignor;
 import org.apache.kafka.coordinator.group.streams.StreamsGroupHeartbeatResult;
+import org.apache.kafka.server.authorizer.AuthorizableRequestContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -116,13 +119,6 @@ public final class KafkaGroups {
      */
     private static final int MIN_STATIC_REBALANCE_TIMEOUT_MS = 1_000;
 
-    /** Authorizes one topic of a request. */
-    @FunctionalInterface
-    public interface TopicCheck {
-        /** Returns the error for the topic's partitions, or {@code NONE} if the caller has the permission. */
-        Errors of(String topic);
-    }
-
     private final HostedGroups groups;
     private final LatestMetadata images;
     private final GroupCoordinatorConfig config;
@@ -135,6 +131,16 @@ public final class KafkaGroups {
         this.assignors = config.consumerGroupAssignors().stream()
                 .map(PartitionAssignor::name)
                 .toList();
+    }
+
+    /** Returns the principal that a request's context must have, so that the coordinator can authorize its caller. */
+    public static KafkaPrincipal principalOf(Caller caller) {
+        return new CallerPrincipal(caller);
+    }
+
+    /** Returns the caller of a request whose context has a principal from {@link #principalOf}. */
+    public static Caller callerOf(AuthorizableRequestContext context) {
+        return ((CallerPrincipal) context.principal()).caller();
     }
 
     public CompletableFuture<JoinGroupResponseData> join(RequestContext context, JoinGroupRequestData request) {
@@ -341,9 +347,13 @@ public final class KafkaGroups {
                 });
     }
 
-    /** Commits offsets. As in Kafka, an empty group id is accepted, because old clients commit without a group. */
+    /**
+     * Commits offsets. As in Kafka, an empty group id is accepted, because old clients commit without a group.
+     *
+     * @param authorize returns the error for a topic's partitions, or {@code NONE} if the caller has the permission
+     */
     public CompletableFuture<OffsetCommitResponseData> commit(
-            RequestContext context, OffsetCommitRequestData request, TopicCheck check) {
+            RequestContext context, OffsetCommitRequestData request, Function<String, Errors> authorize) {
         boolean byId = OffsetCommitResponse.useTopicIds(context.apiVersion());
         OffsetCommitResponse.Builder response = OffsetCommitResponse.newBuilder(byId);
         List<OffsetCommitRequestTopic> topics = new ArrayList<>();
@@ -351,7 +361,7 @@ public final class KafkaGroups {
             Optional<RegisteredTopic> topic = topic(requested.name(), requested.topicId());
             Errors denied = byId && topic.isEmpty()
                     ? Errors.UNKNOWN_TOPIC_ID
-                    : check.of(topic.map(RegisteredTopic::name).orElse(requested.name()));
+                    : authorize.apply(topic.map(RegisteredTopic::name).orElse(requested.name()));
             var partitions = existing(
                     topic,
                     denied,
@@ -402,7 +412,7 @@ public final class KafkaGroups {
     public CompletableFuture<TxnOffsetCommitResponseData> commitInTransaction(
             RequestContext context,
             TxnOffsetCommitRequestData request,
-            TopicCheck check,
+            Function<String, Errors> authorize,
             Supplier<CompletableFuture<Errors>> verification) {
         var response = new TxnOffsetCommitResponse.Builder();
         TxnOffsetCommitRequestData known = request.duplicate().setTopics(new ArrayList<>());
@@ -412,7 +422,7 @@ public final class KafkaGroups {
             topic.ifPresent(found -> topicIds.put(found.name(), found.id()));
             var partitions = existing(
                     topic,
-                    check.of(requested.name()),
+                    authorize.apply(requested.name()),
                     requested.partitions(),
                     TxnOffsetCommitRequestPartition::partitionIndex,
                     (others, error) -> response.addPartitions(requested.name(), others, Function.identity(), error));
@@ -459,7 +469,10 @@ public final class KafkaGroups {
      *     (KIP-447)
      */
     public CompletableFuture<OffsetFetchResponseGroup> offsets(
-            RequestContext context, OffsetFetchRequestGroup request, boolean stable, TopicCheck check) {
+            RequestContext context,
+            OffsetFetchRequestGroup request,
+            boolean stable,
+            Function<String, Errors> authorize) {
         OffsetFetchRequestGroup known = request.duplicate();
         if (request.memberId() == null && request.memberEpoch() >= 0) {
             // Use an empty member id instead of null. If the request has a member epoch, the Kafka library looks up the
@@ -473,7 +486,7 @@ public final class KafkaGroups {
                 Optional<RegisteredTopic> topic = topic(requested.name(), requested.topicId());
                 Errors error = topic.isEmpty() && OffsetFetchRequest.useTopicIds(context.apiVersion())
                         ? Errors.UNKNOWN_TOPIC_ID
-                        : check.of(topic.map(RegisteredTopic::name).orElse(requested.name()));
+                        : authorize.apply(topic.map(RegisteredTopic::name).orElse(requested.name()));
                 if (error != Errors.NONE) {
                     refused.add(refused(requested, error));
                 } else {
@@ -523,13 +536,13 @@ public final class KafkaGroups {
     }
 
     public CompletableFuture<OffsetDeleteResponseData> deleteOffsets(
-            RequestContext context, OffsetDeleteRequestData request, TopicCheck check) {
+            RequestContext context, OffsetDeleteRequestData request, Function<String, Errors> authorize) {
         var response = new OffsetDeleteResponse.Builder();
         var known = new OffsetDeleteRequestData().setGroupId(request.groupId());
         for (OffsetDeleteRequestTopic requested : request.topics()) {
             var partitions = existing(
                     images.latest().topic(requested.name()),
-                    check.of(requested.name()),
+                    authorize.apply(requested.name()),
                     requested.partitions(),
                     OffsetDeleteRequestPartition::partitionIndex,
                     (others, error) -> response.addPartitions(requested.name(), others, Function.identity(), error));

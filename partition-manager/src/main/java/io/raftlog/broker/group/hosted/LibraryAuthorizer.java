@@ -28,7 +28,7 @@ import org.apache.kafka.server.authorizer.AuthorizerServerInfo;
 record LibraryAuthorizer(Authorizer authorizer) implements org.apache.kafka.server.authorizer.Authorizer {
     @Override
     public List<AuthorizationResult> authorize(AuthorizableRequestContext context, List<Action> actions) {
-        Caller caller = CallerPrincipal.callerOf(context);
+        Caller caller = KafkaGroups.callerOf(context);
         return actions.stream()
                 .map(action -> allows(caller, action) ? AuthorizationResult.ALLOWED : AuthorizationResult.DENIED)
                 .toList();

@@ -2,7 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.SecurityHandler;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
+import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.metadata.access.AccessRules;
 import io.raftlog.model.Acl;
 import java.util.ArrayList;
@@ -61,10 +61,10 @@ final class AclRequests {
                 ApiKeys.DESCRIBE_ACLS, (context, request) -> attempt(request, () -> describe(request)));
         apis.<CreateAclsRequest>serve(
                 ApiKeys.CREATE_ACLS,
-                (context, request) -> attempt(request, () -> create(CallerPrincipal.callerOf(context), request)));
+                (context, request) -> attempt(request, () -> create(KafkaGroups.callerOf(context), request)));
         apis.<DeleteAclsRequest>serve(
                 ApiKeys.DELETE_ACLS,
-                (context, request) -> attempt(request, () -> delete(CallerPrincipal.callerOf(context), request)));
+                (context, request) -> attempt(request, () -> delete(KafkaGroups.callerOf(context), request)));
     }
 
     /**

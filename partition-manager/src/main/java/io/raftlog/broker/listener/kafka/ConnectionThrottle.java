@@ -4,7 +4,7 @@ import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.ClientQuotas;
 import io.raftlog.broker.api.ClientQuotas.Direction;
 import io.raftlog.broker.api.ClientQuotas.Pacer;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
+import io.raftlog.broker.group.hosted.KafkaGroups;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -61,7 +61,7 @@ final class ConnectionThrottle {
         if ((key != ApiKeys.PRODUCE && key != ApiKeys.FETCH) || quotas.isEmpty()) {
             return true;
         }
-        Caller caller = CallerPrincipal.callerOf(context);
+        Caller caller = KafkaGroups.callerOf(context);
         Pacer pacer = key == ApiKeys.PRODUCE ? produce : consume;
         pause(pacer, caller, pacer.delay(caller));
         if (!delay.isZero()) {
@@ -85,13 +85,13 @@ final class ConnectionThrottle {
         }
         if (response instanceof ProduceResponseData produced) {
             produced.setThrottleTimeMs(
-                    (int) produce.delay(CallerPrincipal.callerOf(context)).toMillis());
+                    (int) produce.delay(KafkaGroups.callerOf(context)).toMillis());
         } else if (response instanceof FetchResponseData fetched) {
             long bytes = fetched.responses().stream()
                     .flatMap(topic -> topic.partitions().stream())
                     .mapToLong(FetchResponse::recordsSize)
                     .sum();
-            Caller caller = CallerPrincipal.callerOf(context);
+            Caller caller = KafkaGroups.callerOf(context);
             pause(consume, caller, consume.charge(caller, bytes));
             fetched.setThrottleTimeMs((int) delay.toMillis());
         }

@@ -2,7 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.SecurityHandler;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
+import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.metadata.access.User;
 import io.raftlog.model.ScramCredential;
@@ -65,7 +65,7 @@ final class CredentialRequests {
                                 .thenApply(image -> describe(request.data().users(), image))));
         apis.<AlterUserScramCredentialsRequest>serve(
                 ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
-                (context, request) -> alter(CallerPrincipal.callerOf(context), request.data()));
+                (context, request) -> alter(KafkaGroups.callerOf(context), request.data()));
     }
 
     /** @param requested null or empty for all users */

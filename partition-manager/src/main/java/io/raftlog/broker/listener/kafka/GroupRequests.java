@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -120,7 +121,7 @@ final class GroupRequests {
         apis.<DeleteGroupsRequest>serve(ApiKeys.DELETE_GROUPS, this::delete);
     }
 
-    private KafkaGroups.TopicCheck reading(RequestContext context) {
+    private Function<String, Errors> reading(RequestContext context) {
         RequestAccess access = backend.access(context);
         return topic -> access.check(READ.topic(topic));
     }

@@ -6,7 +6,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.api.ClientQuotas;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
+import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.broker.listener.kafka.RequestFrames.Frame;
 import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.budget.MemoryPool;
@@ -419,7 +419,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
                 header,
                 caller.connection(),
                 caller.address(),
-                new CallerPrincipal(caller.withClientId(header.clientId())),
+                KafkaGroups.principalOf(caller.withClientId(header.clientId())),
                 ListenerName.forSecurityProtocol(protocol),
                 protocol,
                 ClientInformation.EMPTY,

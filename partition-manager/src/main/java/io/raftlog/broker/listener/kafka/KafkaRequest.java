@@ -2,7 +2,7 @@ package io.raftlog.broker.listener.kafka;
 
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.AppendOrder;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
+import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.common.Futures;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -23,7 +23,7 @@ record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder or
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
 
     Caller caller() {
-        return CallerPrincipal.callerOf(context);
+        return KafkaGroups.callerOf(context);
     }
 
     ApiKeys key() {

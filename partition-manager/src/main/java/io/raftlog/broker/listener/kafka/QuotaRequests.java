@@ -6,7 +6,7 @@ import static org.apache.kafka.common.quota.ClientQuotaEntity.USER;
 
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.SecurityHandler;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
+import io.raftlog.broker.group.hosted.KafkaGroups;
 import io.raftlog.model.Quota;
 import io.raftlog.model.QuotaEntity;
 import java.util.HashMap;
@@ -58,7 +58,7 @@ final class QuotaRequests {
                 (context, request) -> ApiResults.attempt(request, () -> describe(request.data())));
         apis.<AlterClientQuotasRequest>serve(
                 ApiKeys.ALTER_CLIENT_QUOTAS,
-                (context, request) -> alter(CallerPrincipal.callerOf(context), request.data()));
+                (context, request) -> alter(KafkaGroups.callerOf(context), request.data()));
     }
 
     private CompletableFuture<ApiMessage> describe(DescribeClientQuotasRequestData request) {

@@ -7,7 +7,7 @@ import io.raftlog.broker.access.Denials;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.access.Permission.Resource;
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.group.hosted.CallerPrincipal;
+import io.raftlog.broker.group.hosted.KafkaGroups;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,7 +37,7 @@ final class RequestAccess {
 
     RequestAccess(Api api, RequestContext context) {
         this.api = api;
-        this.caller = CallerPrincipal.callerOf(context);
+        this.caller = KafkaGroups.callerOf(context);
         this.request = KafkaEndpoint.nameOf(context.header.apiKey());
     }
 

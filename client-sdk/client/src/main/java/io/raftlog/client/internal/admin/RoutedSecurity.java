@@ -8,8 +8,6 @@ import static io.raftlog.protocol.SecurityProtos.credentialsToProto;
 import static io.raftlog.protocol.SecurityProtos.fromProto;
 import static io.raftlog.protocol.SecurityProtos.toProto;
 
-import com.google.protobuf.Message;
-import io.grpc.MethodDescriptor;
 import io.raftlog.client.admin.AccessDecision;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.DeletedUser;
@@ -71,9 +69,8 @@ final class RoutedSecurity implements Security {
 
     @Override
     public CompletableFuture<Identity> whoAmI() {
-        return call(
-                SecurityGrpc.getWhoAmIMethod(),
-                WhoAmIRequest.getDefaultInstance(),
+        return decoded(
+                router.change(SecurityGrpc.getWhoAmIMethod(), WhoAmIRequest.getDefaultInstance()),
                 response -> new Identity(
                         response.getPrincipal(),
                         response.getSuperuser(),
@@ -85,27 +82,27 @@ final class RoutedSecurity implements Security {
 
     @Override
     public CompletableFuture<Void> createUser(User user, Collection<Acl> acls, ChangeMode mode) {
-        return change(
+        return done(router.change(
                 SecurityGrpc.getCreateUserMethod(),
                 CreateUserRequest.newBuilder()
                         .setName(user.name())
                         .addAllCredentials(credentialsToProto(user.credentials()))
                         .addAllAcls(aclsToProto(acls))
                         .setDryRun(mode == ChangeMode.DRY_RUN)
-                        .build());
+                        .build()));
     }
 
     @Override
     public CompletableFuture<Void> setPassword(String name, String password) {
-        return change(
-                SecurityGrpc.getAlterUserMethod(), newPassword(name, password).build());
+        return done(router.change(
+                SecurityGrpc.getAlterUserMethod(), newPassword(name, password).build()));
     }
 
     @Override
     public CompletableFuture<Void> setPasswordAndDisconnect(String name, String password) {
-        return change(
+        return done(router.change(
                 SecurityGrpc.getAlterUserMethod(),
-                newPassword(name, password).setDisconnect(true).build());
+                newPassword(name, password).setDisconnect(true).build()));
     }
 
     private static AlterUserRequest.Builder newPassword(String name, String password) {
@@ -116,12 +113,13 @@ final class RoutedSecurity implements Security {
 
     @Override
     public CompletableFuture<DeletedUser> deleteUser(String name, ChangeMode mode) {
-        return call(
-                SecurityGrpc.getDeleteUserMethod(),
-                DeleteUserRequest.newBuilder()
-                        .setName(name)
-                        .setDryRun(mode == ChangeMode.DRY_RUN)
-                        .build(),
+        return decoded(
+                router.change(
+                        SecurityGrpc.getDeleteUserMethod(),
+                        DeleteUserRequest.newBuilder()
+                                .setName(name)
+                                .setDryRun(mode == ChangeMode.DRY_RUN)
+                                .build()),
                 response -> new DeletedUser(
                         aclsFromProto(response.getDeletedAclsList()), aclsFromProto(response.getKeptAclsList())));
     }
@@ -143,7 +141,9 @@ final class RoutedSecurity implements Security {
     }
 
     private <T> CompletableFuture<List<T>> users(ListUsersRequest request, Function<UserInfo, T> decode) {
-        return call(SecurityGrpc.getListUsersMethod(), request, response -> map(response.getUsersList(), decode));
+        return decoded(
+                router.change(SecurityGrpc.getListUsersMethod(), request),
+                response -> map(response.getUsersList(), decode));
     }
 
     @Override
@@ -183,24 +183,24 @@ final class RoutedSecurity implements Security {
 
     @Override
     public CompletableFuture<List<Acl>> listAcls() {
-        return call(
-                SecurityGrpc.getListAclsMethod(),
-                ListAclsRequest.getDefaultInstance(),
+        return decoded(
+                router.change(SecurityGrpc.getListAclsMethod(), ListAclsRequest.getDefaultInstance()),
                 response -> aclsFromProto(response.getAclsList()));
     }
 
     @Override
     public CompletableFuture<AccessDecision> explain(
             String user, String host, Acl.Operation operation, Acl.ResourceType type, String resourceName) {
-        return call(
-                SecurityGrpc.getExplainAccessMethod(),
-                ExplainAccessRequest.newBuilder()
-                        .setPrincipal(Acl.USER_PREFIX + user)
-                        .setHost(host)
-                        .setOperation(convert(operation, io.raftlog.protocol.v1.Acl.Operation.class))
-                        .setResourceType(convert(type, io.raftlog.protocol.v1.Acl.ResourceType.class))
-                        .setResourceName(resourceName)
-                        .build(),
+        return decoded(
+                router.change(
+                        SecurityGrpc.getExplainAccessMethod(),
+                        ExplainAccessRequest.newBuilder()
+                                .setPrincipal(Acl.USER_PREFIX + user)
+                                .setHost(host)
+                                .setOperation(convert(operation, io.raftlog.protocol.v1.Acl.Operation.class))
+                                .setResourceType(convert(type, io.raftlog.protocol.v1.Acl.ResourceType.class))
+                                .setResourceName(resourceName)
+                                .build()),
                 response -> new AccessDecision(
                         response.getAllowed(),
                         response.getSuperuser(),
@@ -215,26 +215,26 @@ final class RoutedSecurity implements Security {
         var request = AlterQuotaRequest.newBuilder().setEntity(toProto(entity)).setDryRun(mode == ChangeMode.DRY_RUN);
         producerByteRate.ifPresent(request::setProducerByteRate);
         consumerByteRate.ifPresent(request::setConsumerByteRate);
-        return change(SecurityGrpc.getAlterQuotaMethod(), request.build());
+        return done(router.change(SecurityGrpc.getAlterQuotaMethod(), request.build()));
     }
 
     @Override
     public CompletableFuture<List<Quota>> listQuotas() {
-        return call(
-                SecurityGrpc.getListQuotasMethod(),
-                ListQuotasRequest.getDefaultInstance(),
+        return decoded(
+                router.change(SecurityGrpc.getListQuotasMethod(), ListQuotasRequest.getDefaultInstance()),
                 response -> map(response.getQuotasList(), SecurityProtos::fromProto));
     }
 
     @Override
     public CompletableFuture<ModeChange> setMode(SecurityMode target, long confirmedRevision, ChangeMode mode) {
-        return call(
-                SecurityGrpc.getSetSecurityModeMethod(),
-                SetSecurityModeRequest.newBuilder()
-                        .setMode(toProto(target))
-                        .setConfirmedRevision(confirmedRevision)
-                        .setDryRun(mode == ChangeMode.DRY_RUN)
-                        .build(),
+        return decoded(
+                router.change(
+                        SecurityGrpc.getSetSecurityModeMethod(),
+                        SetSecurityModeRequest.newBuilder()
+                                .setMode(toProto(target))
+                                .setConfirmedRevision(confirmedRevision)
+                                .setDryRun(mode == ChangeMode.DRY_RUN)
+                                .build()),
                 response -> new ModeChange(
                         fromProto(response.getPreviousMode()),
                         new ModeChange.Unconfirmed(
@@ -246,9 +246,8 @@ final class RoutedSecurity implements Security {
 
     @Override
     public CompletableFuture<SecurityStatus> status() {
-        return call(
-                SecurityGrpc.getGetSecurityStatusMethod(),
-                GetSecurityStatusRequest.getDefaultInstance(),
+        return decoded(
+                router.change(SecurityGrpc.getGetSecurityStatusMethod(), GetSecurityStatusRequest.getDefaultInstance()),
                 response -> new SecurityStatus(
                         fromProto(response.getMode()),
                         map(response.getNodesList(), RoutedSecurity::node),
@@ -294,12 +293,11 @@ final class RoutedSecurity implements Security {
         return elements.stream().map(function).toList();
     }
 
-    private <Q, A extends Message> CompletableFuture<Void> change(MethodDescriptor<Q, A> method, Q request) {
-        return Failures.forApplications(router.change(method, request).thenAccept(response -> {}), callbacks);
+    private CompletableFuture<Void> done(CompletableFuture<?> response) {
+        return Failures.forApplications(response.thenAccept(ignored -> {}), callbacks);
     }
 
-    private <Q, A extends Message, R> CompletableFuture<R> call(
-            MethodDescriptor<Q, A> method, Q request, Function<A, R> decode) {
-        return Failures.forApplications(router.change(method, request).thenApply(decode), callbacks);
+    private <A, R> CompletableFuture<R> decoded(CompletableFuture<A> response, Function<A, R> decode) {
+        return Failures.forApplications(response.thenApply(decode), callbacks);
     }
 }
