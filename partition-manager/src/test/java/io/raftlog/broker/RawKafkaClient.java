@@ -8,6 +8,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import javax.net.ssl.SSLException;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
@@ -38,7 +39,12 @@ final class RawKafkaClient implements AutoCloseable {
     final DataInputStream in;
 
     RawKafkaClient(NodeAddress address) throws IOException {
-        socket = new Socket(address.host(), address.port());
+        this(new Socket(address.host(), address.port()));
+    }
+
+    RawKafkaClient(Socket socket) throws IOException {
+        this.socket = socket;
+        socket.setTcpNoDelay(true);
         socket.setSoTimeout(TIMEOUT_MS);
         out = new DataOutputStream(socket.getOutputStream());
         in = new DataInputStream(socket.getInputStream());
@@ -82,7 +88,7 @@ final class RawKafkaClient implements AutoCloseable {
     boolean isClosed() throws IOException {
         try {
             return in.read() < 0;
-        } catch (SocketException reset) {
+        } catch (SocketException | SSLException reset) {
             return true;
         }
     }

@@ -8,6 +8,7 @@ import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.common.OwnerOnly;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.ChangeNodeResponse;
@@ -248,8 +249,14 @@ final class TestCluster implements AutoCloseable {
         });
     }
 
-    private List<Integer> kafkaBrokers(int nodeId) throws IOException {
-        try (var client = new RawKafkaClient(node(nodeId).kafkaAddress().orElseThrow())) {
+    private List<Integer> kafkaBrokers(int nodeId) throws Exception {
+        NodeAddress address = node(nodeId).kafkaAddress().orElseThrow();
+        try (var client = overrides.getOrDefault("security.file", "").isEmpty()
+                ? new RawKafkaClient(address)
+                : new RawKafkaClient(
+                        SecuredKafkaPort.tls(authority(), authority().issueAdmin(Instant.now()))
+                                .getSocketFactory()
+                                .createSocket(address.host(), address.port()))) {
             var response = (MetadataResponse) client.call(ApiKeys.METADATA, (short) 12, new MetadataRequestData());
             return response.brokers().stream().map(broker -> broker.id()).toList();
         }

@@ -11,6 +11,7 @@ enum Surface {
     PEER(4),
     RAFT(4),
     FRAMING(2),
+    LOGIN(1),
     BATCH(2),
     CONFIG(1),
     FILES(4);
@@ -31,7 +32,7 @@ enum Surface {
      * {@link Grammar}, comparisons are useless and loop counts depend mostly on the node's state.
      */
     boolean isRaw() {
-        return this == FRAMING || this == BATCH || this == CONFIG;
+        return this == FRAMING || this == LOGIN || this == BATCH || this == CONFIG;
     }
 
     /** @param directory an empty directory for the target's files */
@@ -42,6 +43,7 @@ enum Surface {
             case PEER -> new RaftTarget(FuzzedNode.start(directory, laws), PeerGrammar.GRAMMAR);
             case RAFT -> new RaftTarget(FuzzedNode.start(directory, laws), RaftGrammar.GRAMMAR);
             case FRAMING -> new FramingTarget(FuzzedNode.start(directory, laws));
+            case LOGIN -> LoginTarget.start(FuzzedNode.start(directory, laws));
             case BATCH -> new BatchTarget();
             case CONFIG -> new ConfigTarget(directory);
             case FILES -> new FilesTarget(directory, laws);
@@ -87,6 +89,11 @@ enum Surface {
                         "io.raftlog.raft.transport.**",
                         "io.grpc.netty.NettyServerHandler",
                         "io.netty.handler.codec.**");
+            case LOGIN ->
+                List.of(
+                        "io.raftlog.broker.listener.kafka.KafkaLogin",
+                        "io.raftlog.broker.listener.kafka.LoginPhase",
+                        "io.raftlog.broker.login.*");
             case BATCH -> List.of("io.raftlog.record.**", "net.jpountz.lz4.**");
             case CONFIG ->
                 List.of("io.raftlog.broker.config.**", "io.raftlog.model.**", "org.apache.kafka.common.config.**");
