@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -102,20 +101,25 @@ abstract class Broker implements AutoCloseable {
     }
 
     static Broker raftlog(Path directory) {
-        return raftlog(directory, Map.of(), SocketFactory.getDefault());
+        return raftlog(oneNode(directory), SocketFactory.getDefault());
     }
 
-    /** @param sockets connects as a user who may do everything */
-    static Broker raftlog(Path directory, Map<String, String> settings, SocketFactory sockets) {
-        var config = new HashMap<>(settings);
-        config.put("default.partitions", "1");
-        config.put("group.initial.rebalance.delay.ms", "0");
-        var cluster = LocalCluster.create(
+    /** Creates a cluster of one node, without starting it. */
+    static LocalCluster oneNode(Path directory) {
+        return LocalCluster.create(
                 directory,
                 LocalCluster.Layout.DEFAULT
                         .withNodes(1)
                         .withFirstPort(25_000 + (int) (ProcessHandle.current().pid() % 90) * 10)
-                        .withConfig(config));
+                        .withConfig(Map.of("default.partitions", "1", "group.initial.rebalance.delay.ms", "0")));
+    }
+
+    /**
+     * Starts the cluster.
+     *
+     * @param sockets connects as a user who may do everything
+     */
+    static Broker raftlog(LocalCluster cluster, SocketFactory sockets) {
         cluster.start(Duration.ofMinutes(3), ready -> {});
         return new Broker(cluster.kafkaServers(), sockets) {
             @Override

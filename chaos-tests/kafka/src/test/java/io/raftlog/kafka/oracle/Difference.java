@@ -38,6 +38,7 @@ record Difference(String field, String kafka, String raftlog) {
             "apiKey",
             "firstOffset",
             "subtopologyId",
+            "entityType",
             "user");
 
     private static final String ABSENT = "absent";
@@ -114,6 +115,9 @@ record Difference(String field, String kafka, String raftlog) {
     }
 
     private static String key(Map<?, ?> fields) {
+        if (fields.containsKey("entity")) {
+            return print(fields.get("entity"));
+        }
         // Only producer states are keyed by producer id. Batches have that field too, but their order matters.
         Stream<String> keys = fields.containsKey("lastSequence") ? Stream.of("producerId") : KEYS.stream();
         return keys.map(fields::get)

@@ -21,9 +21,9 @@ import io.raftlog.kafka.KafkaBroker;
 import io.raftlog.kafka.oracle.AclCase.Need;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
+import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -154,12 +154,11 @@ final class SecuredBroker implements AutoCloseable {
     }
 
     static SecuredBroker raftlog(Path directory) throws IOException, GeneralSecurityException {
-        var authority = ClusterAuthority.create(Instant.now());
-        Path file = Files.writeString(Files.createDirectories(directory).resolve("cluster.pem"), authority.toPem());
-        Broker admin = Broker.raftlog(
-                directory.resolve("cluster"),
-                Map.of("security.file", file.toAbsolutePath().toString(), "security.superusers", "root"),
-                sockets(authority, "root"));
+        LocalCluster cluster = Broker.oneNode(directory);
+        cluster.createKeys();
+        cluster.configure(1, Map.of("security.superusers", "root"));
+        ClusterAuthority authority = cluster.keys().orElseThrow().authority();
+        Broker admin = Broker.raftlog(cluster, sockets(authority, "root"));
         return new SecuredBroker(admin, new Connection(admin.address, sockets(authority, USER), call -> {}))
                 .prepare(user -> {});
     }

@@ -293,9 +293,9 @@
   reason: not built yet
 
 - subject: listeners
-  kafka: has any number
-  raftlog: has up to four for Kafka clients on each node, in `kafka.listen`. All are plaintext
-  reason: not built yet
+  kafka: has any number, each with its own security protocol
+  raftlog: has up to four for Kafka clients on each node, in `kafka.listen`. The cluster's security mode decides whether they require TLS and a login, except for one with `security=off`, which has neither
+  reason: clients can move to TLS without a new address
 
 - subject: log directories
   kafka: has any number per broker

@@ -14,9 +14,9 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
+import org.apache.kafka.common.errors.UnknownServerException;
 import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
 import org.apache.kafka.common.message.DeleteAclsResponseData;
@@ -100,7 +100,8 @@ final class AclRequests {
                     .map(CreateAclsRequest::aclBinding)
                     .toList();
         } catch (IllegalArgumentException e) {
-            throw new InvalidRequestException(e.getMessage());
+            // Kafka fails the whole request with this error if an ACL has a value that only a filter can have.
+            throw new UnknownServerException(e.getMessage());
         }
         List<Acl> valid = new ArrayList<>();
         List<AclCreationResult> results = new ArrayList<>();

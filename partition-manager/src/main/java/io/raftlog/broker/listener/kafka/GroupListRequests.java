@@ -42,6 +42,7 @@ import org.apache.kafka.common.utils.Utils;
  * <p>Thread-safe.
  */
 final class GroupListRequests {
+    private static final short FIRST_DESCRIBE_VERSION_WITH_MESSAGE = 6;
     private static final String HIDDEN_TOPICS = "the group uses topics that this user may not describe";
 
     private final KafkaBackend backend;
@@ -120,7 +121,10 @@ final class GroupListRequests {
                                     group.groupId(),
                                     group.errorCode()));
                         },
-                        (id, error) -> DescribeGroupsResponse.groupError(id, error.error(), error.message()))
+                        (id, error) -> DescribeGroupsResponse.groupError(
+                                id,
+                                error.error(),
+                                request.version() >= FIRST_DESCRIBE_VERSION_WITH_MESSAGE ? error.message() : null))
                 .thenApply(new DescribeGroupsResponseData()::setGroups);
     }
 

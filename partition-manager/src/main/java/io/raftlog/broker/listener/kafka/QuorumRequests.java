@@ -6,6 +6,7 @@ import io.raftlog.peer.v1.MetadataQuorum;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
@@ -15,8 +16,13 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.PartitionData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.TopicData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AddRaftVoterRequest;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
+import org.apache.kafka.common.requests.RemoveRaftVoterRequest;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles DescribeQuorum, with the metadata group as Kafka's controller quorum (KIP-595, KIP-836). Without this
@@ -39,11 +45,21 @@ final class QuorumRequests {
     void serveIn(KafkaApis apis) {
         apis.<DescribeQuorumRequest>serve(
                 ApiKeys.DESCRIBE_QUORUM, (context, request) -> describe(request.data(), request.version()));
-        apis.refuse(
-                Errors.UNSUPPORTED_VERSION,
-                "nodes become voters by themselves when they join (remove one with: raftlog node remove)",
+        apis.<AddRaftVoterRequest>serve(
                 ApiKeys.ADD_RAFT_VOTER,
-                ApiKeys.REMOVE_RAFT_VOTER);
+                (context, request) -> refuseChange(request, request.data().clusterId()));
+        apis.<RemoveRaftVoterRequest>serve(
+                ApiKeys.REMOVE_RAFT_VOTER,
+                (context, request) -> refuseChange(request, request.data().clusterId()));
+    }
+
+    private CompletableFuture<ApiMessage> refuseChange(AbstractRequest request, @Nullable String clusterId) {
+        String own = backend.config().clusterId();
+        ApiException error = clusterId == null || clusterId.equals(own)
+                ? Errors.UNSUPPORTED_VERSION.exception(
+                        "nodes become voters by themselves when they join (remove one with: raftlog node remove)")
+                : Errors.INCONSISTENT_CLUSTER_ID.exception("the id of this cluster is " + own);
+        return CompletableFuture.completedFuture(request.getErrorResponse(error).data());
     }
 
     private CompletableFuture<DescribeQuorumResponseData> describe(DescribeQuorumRequestData request, short version) {

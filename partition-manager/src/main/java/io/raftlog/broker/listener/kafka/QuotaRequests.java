@@ -11,13 +11,13 @@ import io.raftlog.model.Quota;
 import io.raftlog.model.QuotaEntity;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -121,34 +121,44 @@ final class QuotaRequests {
                         .setEntityName(present.equals(QuotaEntity.DEFAULT) ? null : present));
     }
 
+    /** As in Kafka, a repeated entity has one result, which is an error, although its first entry is applied. */
     private CompletableFuture<AlterClientQuotasResponseData> alter(
             Caller caller, AlterClientQuotasRequestData request) {
-        Function<AlterClientQuotasRequestData.EntryData, String> key =
-                entry -> entry.entity().stream().map(Object::toString).sorted().collect(Collectors.joining());
-        Set<String> duplicates = Duplicates.of(request.entries(), key);
+        Map<String, List<AlterClientQuotasRequestData.EntryData>> byEntity = request.entries().stream()
+                .collect(Collectors.groupingBy(
+                        entry -> entry.entity().stream()
+                                .map(Object::toString)
+                                .sorted()
+                                .collect(Collectors.joining()),
+                        LinkedHashMap::new,
+                        Collectors.toList()));
         return ApiResults.forEach(
-                        request.entries(),
-                        entry -> ApiResults.errorOf(() -> {
-                                    require(
-                                            !duplicates.contains(key.apply(entry)),
-                                            "the request names this entity more than once");
-                                    Map<String, OptionalLong> rates = rates(entry.ops());
-                                    return security.alterQuota(
-                                            caller,
-                                            entity(entry.entity()),
-                                            rates.getOrDefault(PRODUCE, OptionalLong.empty()),
-                                            rates.getOrDefault(CONSUME, OptionalLong.empty()),
-                                            request.validateOnly());
-                                })
+                        byEntity.values(),
+                        entries -> ApiResults.errorOf(
+                                        () -> alter(caller, entries.get(0), request.validateOnly())
+                                                .thenRun(
+                                                        () -> require(
+                                                                entries.size() == 1,
+                                                                "the request repeats this entity, and all its entries after the first were ignored")))
                                 .thenApply(error -> new AlterClientQuotasResponseData.EntryData()
                                         .setErrorCode(error.error().code())
                                         .setErrorMessage(error.message())
-                                        .setEntity(entry.entity().stream()
+                                        .setEntity(entries.get(0).entity().stream()
                                                 .map(part -> new AlterClientQuotasResponseData.EntityData()
                                                         .setEntityType(part.entityType())
                                                         .setEntityName(part.entityName()))
                                                 .toList())))
                 .thenApply(new AlterClientQuotasResponseData()::setEntries);
+    }
+
+    private CompletableFuture<?> alter(Caller caller, AlterClientQuotasRequestData.EntryData entry, boolean dryRun) {
+        Map<String, OptionalLong> rates = rates(entry.ops());
+        return security.alterQuota(
+                caller,
+                entity(entry.entity()),
+                rates.getOrDefault(PRODUCE, OptionalLong.empty()),
+                rates.getOrDefault(CONSUME, OptionalLong.empty()),
+                dryRun);
     }
 
     private static QuotaEntity entity(List<AlterClientQuotasRequestData.EntityData> parts) {
