@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.Consumer;
 import io.raftlog.client.Credentials;
@@ -19,11 +21,13 @@ import io.raftlog.client.error.RefusedException;
 import io.raftlog.model.Acl;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
@@ -40,12 +44,21 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
+import org.jose4j.jwk.EcJwkGenerator;
+import org.jose4j.jwk.EllipticCurveJsonWebKey;
+import org.jose4j.jwk.JsonWebKeySet;
+import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.jwt.JwtClaims;
+import org.jose4j.jwt.NumericDate;
+import org.jose4j.keys.EllipticCurves;
+import org.jose4j.lang.JoseException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -60,12 +73,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SecuredClientPortsTest {
     private static final String PASSWORD = "correct: hörse battery";
 
+    private static final char[] PASSPHRASE = {'x'};
+    private static final String ISSUER = "https://issuer.example";
+
     private SecuredNodes nodes;
+    private HttpsServer issuer;
+    private EllipticCurveJsonWebKey signingKey;
     private RaftlogClient admin;
 
     @BeforeAll
     void start(@TempDir Path folder) throws Exception {
         nodes = new SecuredNodes(folder);
+        startIssuer();
+        Path ca = Files.writeString(folder.resolve("issuer-ca.pem"), nodes.authority.certificatesPem());
         nodes.start(
                 1,
                 id -> Map.of(
@@ -74,6 +94,14 @@ class SecuredClientPortsTest {
                                 + nodes.address("decoy", id),
                         "advertised",
                         "decoy://" + nodes.address("impostor", id),
+                        "oidc.issuer",
+                        ISSUER,
+                        "oidc.audience",
+                        "raftlog",
+                        "oidc.jwks.url",
+                        "https://127.0.0.1:" + issuer.getAddress().getPort() + "/keys",
+                        "oidc.ca",
+                        ca.toString(),
                         "listener.plain.security",
                         "off"));
         admin = RaftlogClient.connect(nodes.admin());
@@ -84,6 +112,7 @@ class SecuredClientPortsTest {
     void stop() {
         admin.close();
         nodes.close();
+        issuer.stop(0);
     }
 
     @Test
@@ -157,21 +186,13 @@ class SecuredClientPortsTest {
 
     /** A TLS server that counts the handshakes that clients complete. Without one, it can read nothing. */
     private static final class Impostor implements AutoCloseable {
-        private static final char[] PASSPHRASE = {'x'};
-
         final AtomicInteger handshakes = new AtomicInteger();
         private final ServerSocket server;
         private final Thread thread = new Thread(this::accept, "impostor");
 
         Impostor(NodeAddress address, CertifiedKey key) throws Exception {
-            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-            store.load(null, null);
-            store.setEntry("key", SecuredNodes.entry(key), new KeyStore.PasswordProtection(PASSPHRASE));
-            KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-            keys.init(store, PASSPHRASE);
-            SSLContext tls = SSLContext.getInstance("TLS");
-            tls.init(keys.getKeyManagers(), null, null);
-            server = tls.getServerSocketFactory()
+            server = serverTls(key)
+                    .getServerSocketFactory()
                     .createServerSocket(address.port(), 0, InetAddress.getByName(address.host()));
             thread.start();
         }
@@ -247,6 +268,7 @@ class SecuredClientPortsTest {
     }
 
     @Test
+    @LongRunning("waits for an expiry")
     void aClientWhoseCertificatesExpireUnderLoadLosesNothing() {
         userOfNewTopic("renewed");
         var issued = new AtomicInteger();
@@ -269,6 +291,49 @@ class SecuredClientPortsTest {
         assertThat(read(admin, "renewed", sent.get()))
                 .isEqualTo(
                         IntStream.range(0, sent.get()).mapToObj(String::valueOf).toList());
+    }
+
+    @Test
+    @LongRunning("waits for an expiry")
+    void aClientWhoseTokensExpireUnderLoadLosesNothing() {
+        userOfNewTopic("oidc");
+        List<Instant> expiries = new CopyOnWriteArrayList<>();
+        Credentials tokens = Credentials.token(() -> {
+            expiries.add(Instant.now().plusSeconds(expiries.isEmpty() ? 4 : 3_600));
+            return token("oidc", expiries.get(expiries.size() - 1));
+        });
+        var sent = new AtomicInteger();
+
+        try (RaftlogClient client = RaftlogClient.connect(nodes.withoutLogin().withCredentials(tokens));
+                Producer<String, String> producer = producer(client)) {
+            eventually().pollInSameThread().until(() -> {
+                producer.send("oidc", null, String.valueOf(sent.getAndIncrement()));
+                return Instant.now().isAfter(expiries.get(0).plusSeconds(1));
+            });
+            producer.flush();
+        }
+
+        assertThat(read(admin, "oidc", sent.get()))
+                .isEqualTo(
+                        IntStream.range(0, sent.get()).mapToObj(String::valueOf).toList());
+    }
+
+    @Test
+    @LongRunning("waits for an expiry")
+    void aRememberedTokenIsRefusedOnceItHasExpired() {
+        userOfNewTopic("expiring");
+        Instant expiry = Instant.now().plusSeconds(8);
+        String only = token("expiring", expiry);
+
+        try (RaftlogClient client =
+                RaftlogClient.connect(nodes.withoutLogin().withCredentials(Credentials.token(() -> only)))) {
+            assertThat(client.admin().security().whoAmI().join().principal()).isEqualTo("User:expiring");
+            eventually().until(() -> Instant.now().isAfter(expiry));
+
+            assertThat(catchThrowable(client.admin().security().whoAmI()::join))
+                    .hasMessageContaining(ErrorCode.AUTHENTICATION_FAILED.label())
+                    .hasMessageNotContaining(only);
+        }
     }
 
     @Test
@@ -328,6 +393,52 @@ class SecuredClientPortsTest {
         assertThat(get("http", "/health/ready", "").statusCode()).isEqualTo(200);
         assertThat(get("https", "/health/live", "").statusCode()).isEqualTo(200);
         eventually().until(() -> get("http", "/health/cluster", "").statusCode() == 200);
+    }
+
+    /** Serves the key that signs {@link #token}. */
+    private void startIssuer() throws Exception {
+        signingKey = EcJwkGenerator.generateJwk(EllipticCurves.P256);
+        signingKey.setKeyId("key");
+        byte[] keys = new JsonWebKeySet(signingKey).toJson().getBytes(StandardCharsets.UTF_8);
+        issuer = HttpsServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        issuer.setHttpsConfigurator(
+                new HttpsConfigurator(serverTls(nodes.authority.issueServer(List.of("127.0.0.1"), Instant.now()))));
+        issuer.createContext("/keys", exchange -> {
+            try (exchange) {
+                exchange.sendResponseHeaders(200, keys.length);
+                exchange.getResponseBody().write(keys);
+            }
+        });
+        issuer.start();
+    }
+
+    private String token(String user, Instant expiry) {
+        var claims = new JwtClaims();
+        claims.setIssuer(ISSUER);
+        claims.setAudience("raftlog");
+        claims.setSubject(user);
+        claims.setExpirationTime(NumericDate.fromSeconds(expiry.getEpochSecond()));
+        var signed = new JsonWebSignature();
+        signed.setPayload(claims.toJson());
+        signed.setAlgorithmHeaderValue("ES256");
+        signed.setKeyIdHeaderValue(signingKey.getKeyId());
+        signed.setKey(signingKey.getPrivateKey());
+        try {
+            return signed.getCompactSerialization();
+        } catch (JoseException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static SSLContext serverTls(CertifiedKey key) throws Exception {
+        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+        store.load(null, null);
+        store.setEntry("key", SecuredNodes.entry(key), new KeyStore.PasswordProtection(PASSPHRASE));
+        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(store, PASSPHRASE);
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(keys.getKeyManagers(), null, null);
+        return tls;
     }
 
     /** Creates a topic, and a user of the same name who may do everything with it. */
