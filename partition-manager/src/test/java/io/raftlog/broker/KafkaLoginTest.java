@@ -263,6 +263,7 @@ class KafkaLoginTest {
     }
 
     @Test
+    @LongRunning("waits for an expiry")
     void aConnectionEndsWithItsTokenUnlessItRenewsItAsTheSameUser() throws Exception {
         try (RawKafkaClient renewing = port.connect();
                 RawKafkaClient idle = port.connect()) {
@@ -270,7 +271,7 @@ class KafkaLoginTest {
                     .isBetween(1L, HOUR.toMillis());
             assertThat(bearer(renewing, issuer.signed("shop", HOUR)).errorCode())
                     .isZero();
-            String brief = issuer.signed("shop", Duration.ofSeconds(4));
+            String brief = issuer.signed("shop", Duration.ofSeconds(8));
             assertThat(bearer(renewing, brief).errorCode()).isZero();
             assertThat(bearer(renewing, issuer.signed("shop", HOUR)).errorCode())
                     .isZero();
