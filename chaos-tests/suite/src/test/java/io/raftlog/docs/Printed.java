@@ -1,8 +1,8 @@
 package io.raftlog.docs;
 
 /**
- * Normalizes the output of a command by masking what differs from run to run: process ids, ports, times, durations and
- * sizes on disk. Offsets, exit codes, error codes and the counts of lost records are not masked.
+ * Normalizes the output of a command by masking what differs from run to run: process ids, ports, times, durations,
+ * cluster ids, passwords and sizes on disk. Offsets, exit codes, error codes and the counts of lost records are not masked.
  */
 final class Printed {
     private static final String DURATION = "\\d+m \\d+s|[\\d,]+(\\.\\d+)? m?s\\b";
@@ -16,6 +16,8 @@ final class Printed {
         return printed.replaceAll("pid \\d+", "pid P")
                 .replaceAll("127\\.0\\.0\\.1:\\d+", "ADDRESS")
                 .replaceAll("\\d{4}-\\d\\d-\\d\\dT[\\d:]+Z", "DATE")
+                .replaceAll("local-\\p{XDigit}{8}", "CLUSTER")
+                .replaceAll("(?m)^password: \\S{24}", "password: GENERATED")
                 .replaceAll(DURATION, "TIME")
                 .replaceAll("\\b\\d+(\\.\\d+)? [KM]?B\\b", "SIZE")
                 // The order of the nodes and the metadata leader are random.

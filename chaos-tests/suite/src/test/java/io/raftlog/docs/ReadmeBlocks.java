@@ -26,16 +26,17 @@ final class ReadmeBlocks {
     }
 
     static String demo() throws IOException {
-        return blockWith("kill -9 ");
+        return blockWith("README.md", "kill -9 ");
     }
 
     static String verification() throws IOException {
-        return blockWith("checking the history");
+        return blockWith("README.md", "checking the history");
     }
 
-    static List<Typed> shell() throws IOException {
+    /** The commands of a page's first shell session. */
+    static List<Typed> shell(String page) throws IOException {
         List<Typed> session = new ArrayList<>();
-        for (String part : blockWith("$ ./raftlog ").split("(?m)^\\$ ")) {
+        for (String part : blockWith(page, "$ ./raftlog ").split("(?m)^\\$ ")) {
             if (!part.isEmpty()) {
                 int end = part.indexOf('\n');
                 session.add(new Typed(part.substring(0, end), part.substring(end + 1)));
@@ -44,12 +45,12 @@ final class ReadmeBlocks {
         return session;
     }
 
-    private static String blockWith(String text) throws IOException {
-        return BLOCK.matcher(Repository.read("README.md"))
+    private static String blockWith(String page, String text) throws IOException {
+        return BLOCK.matcher(Repository.read(page))
                 .results()
                 .map((MatchResult block) -> block.group(1))
                 .filter(block -> block.contains(text))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError("the README has no block with " + text));
+                .orElseThrow(() -> new AssertionError(page + " has no block with " + text));
     }
 }

@@ -78,12 +78,13 @@ class ReadmeTest {
         }
     }
 
-    @Slow("about thirty commands on three nodes")
-    @Test
-    void theCommandsPrintTheDocumentedOutput() throws Exception {
+    @Slow("runs commands on a local cluster")
+    @ParameterizedTest
+    @ValueSource(strings = {"README.md", "docs/security.md"})
+    void theCommandsPrintTheDocumentedOutput(String page) throws Exception {
         Shell shell = new Shell(folder);
         try {
-            for (ReadmeBlocks.Typed typed : ReadmeBlocks.shell()) {
+            for (ReadmeBlocks.Typed typed : ReadmeBlocks.shell(page)) {
                 // Avoid the default ports, on which the developer may be running a local cluster.
                 String line = typed.command().replace("local start", "local start --first-port 22501");
                 String first = Printed.shape(shell.run(line));

@@ -1,6 +1,7 @@
 package io.raftlog.model;
 
 import java.util.Comparator;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,5 +23,18 @@ public record QuotaEntity(@Nullable String user, @Nullable String clientId) impl
     @Override
     public int compareTo(QuotaEntity other) {
         return ORDER.compare(this, other);
+    }
+
+    /** Returns the entity as in Kafka's tools: {@code user=shop, client-id=<default>}. */
+    @Override
+    public String toString() {
+        var parts = new StringJoiner(", ");
+        if (user != null) {
+            parts.add("user=" + (user.equals(DEFAULT) ? "<default>" : user));
+        }
+        if (clientId != null) {
+            parts.add("client-id=" + (clientId.equals(DEFAULT) ? "<default>" : clientId));
+        }
+        return parts.toString();
     }
 }

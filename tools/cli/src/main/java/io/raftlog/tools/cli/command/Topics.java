@@ -1,11 +1,13 @@
 package io.raftlog.tools.cli.command;
 
 import io.raftlog.client.admin.Topic;
+import io.raftlog.client.error.RefusedException;
 import io.raftlog.metadata.DidYouMean;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
 
 /** Looks up topics for commands. The error for an unknown topic suggests similar names. */
 public final class Topics {
@@ -13,10 +15,20 @@ public final class Topics {
 
     public static Topic find(Subcommand command, String name) throws Exception {
         List<Topic> all = command.await(command.admin().listTopics());
-        return all.stream()
-                .filter(topic -> topic.name().equals(name))
-                .findFirst()
-                .orElseThrow(() -> unknown(name, all, command.bootstrapServers()));
+        for (Topic topic : all) {
+            if (topic.name().equals(name)) {
+                return topic;
+            }
+        }
+        // The list also lacks the topics that the caller may not describe. A request by name is refused for those.
+        try {
+            return command.await(command.admin().describeTopic(name)).topic();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof RefusedException refused && refused.code() == ErrorCode.UNKNOWN_TOPIC) {
+                throw unknown(name, all, command.bootstrapServers());
+            }
+            throw e;
+        }
     }
 
     /** Throws if the topic has no such partition. */
