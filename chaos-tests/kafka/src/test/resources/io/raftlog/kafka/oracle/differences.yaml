@@ -318,6 +318,16 @@
   raftlog: has `producer_byte_rate` and `consumer_byte_rate`, and refuses the others by name
   reason: each user has a share of a node's [budgets](design/budgets.md) instead
 
+- subject: number and names of users, ACLs and quotas
+  kafka: has no limit on their numbers, and takes any name
+  raftlog: has at most 10,000 users, 20,000 ACLs and 10,000 quotas. A name has at most 255 bytes and no control characters, and no user is named `*` or `ANONYMOUS`
+  reason: every node has them in its heap, and one name must not pass for another
+
+- subject: the fetch session of another user
+  kafka: serves or closes it for anybody who has its id
+  raftlog: treats it as unknown
+  reason: a session names topics, and its id can be guessed
+
 - subject: names in lists
   kafka: shows all groups, log directories, reassignments, elections and config resources to a user with a permission on the cluster, and the topics of a classic group to anyone who may describe the group
   raftlog: leaves out every topic and group that the user may not describe
