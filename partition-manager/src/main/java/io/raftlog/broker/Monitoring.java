@@ -15,6 +15,7 @@ import io.raftlog.broker.metrics.BudgetMetrics;
 import io.raftlog.broker.metrics.MetricsAccess;
 import io.raftlog.broker.metrics.MetricsPage;
 import io.raftlog.broker.metrics.NodeMetrics;
+import io.raftlog.broker.metrics.SecurityMetrics;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.metadata.LatestMetadata;
@@ -61,6 +62,7 @@ record Monitoring(HttpListener listener, NodeMetrics metrics, NodeSecurity secur
             Storage storage,
             Logins logins,
             Authorizer authorizer) {
+        SecurityMetrics.register(logins, metrics);
         listener.serve(READY, () -> completed(ready(readiness)));
         listener.serveRestricted(
                 "/metrics",

@@ -10,6 +10,7 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.metrics.BudgetMetrics;
+import io.raftlog.broker.metrics.SecurityMetrics;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.PeriodicTasks;
@@ -86,6 +87,7 @@ record NodeContext(
         audit.onPending(resources.add(tasks.create("audit", audit::write))::wake);
         var authorizer =
                 new AclAuthorizer(images::latest, security::mode, superusers(config), audit, InstantSource.system());
+        monitoring.ifPresent(port -> SecurityMetrics.register(security, audit, port.metrics()));
         return new NodeContext(
                 config,
                 images,

@@ -76,6 +76,10 @@ final class TestClient implements AutoCloseable {
                 .build();
     }
 
+    ManagedChannel channel() {
+        return channel;
+    }
+
     ClusterGrpc.ClusterBlockingStub cluster() {
         return ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }

@@ -129,6 +129,7 @@ record GrpcGrammar(Role role, Choices choices) {
                     default -> null;
                 };
             case "name" -> message.equals("CreateTopicRequest") ? Vocabulary.NEW_TOPIC : null;
+            case "topic_id" -> message.equals("GetNodeStatusRequest") ? ByteString.EMPTY : null;
             case "unset_configs" -> ProtoGenerator.ABSENT;
             case "key" -> field.getFullName().contains("GroupConfigs") ? "consumer.session.timeout.ms" : null;
             case "apply" -> true;

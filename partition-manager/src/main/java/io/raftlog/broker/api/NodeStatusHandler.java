@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import com.google.protobuf.ByteString;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.liveness.PeerHealth;
 import io.raftlog.broker.runtime.Protos;
@@ -10,6 +11,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.Severity;
+import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.ReplicaStatus;
 import java.time.Duration;
@@ -58,6 +60,26 @@ public final class NodeStatusHandler {
         this.quarantined = quarantined;
         this.clock = clock;
         this.startedAt = clock.instant();
+    }
+
+    /** If the request names a topic, the response has only what a caller who may describe that topic may know. */
+    public GetNodeStatusResponse handle(GetNodeStatusRequest request) {
+        GetNodeStatusResponse all = handle();
+        ByteString topicId = request.getTopicId();
+        return topicId.isEmpty()
+                ? all
+                : GetNodeStatusResponse.newBuilder()
+                        .setNodeId(all.getNodeId())
+                        .setClusterId(all.getClusterId())
+                        .addAllReplicas(all.getReplicasList().stream()
+                                .filter(replica ->
+                                        replica.getPartition().getTopicId().equals(topicId))
+                                .toList())
+                        .addAllQuarantined(all.getQuarantinedList().stream()
+                                .filter(replica ->
+                                        replica.getPartition().getTopicId().equals(topicId))
+                                .toList())
+                        .build();
     }
 
     public GetNodeStatusResponse handle() {

@@ -147,8 +147,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     }
 
     MetadataReply apply(Command command) {
-        return MetadataCodec.decodeReply(
-                machine.apply(new EntryPosition(1, ++index), MetadataCodec.encodeCommand(command, 1)));
+        return MetadataCodec.decodeReply(machine.apply(
+                new EntryPosition(1, ++index), MetadataCodec.encodeCommand(command, Commands.minLevel(command))));
     }
 
     PartitionLeaders leaders(Executor executor) {

@@ -209,9 +209,23 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         var submitted = new AtomicBoolean();
         return translate(commit.groupId(), submitted::get, submit(epoch -> {
             submitted.set(true);
+            if (!ownsProducerId(producer)) {
+                return CompletableFuture.failedFuture(Errors.INVALID_TXN_STATE.exception());
+            }
             return epoch.write(
                     "commit-in-transaction", producer, operations -> operations.commitInTransaction(commit, producer));
         }));
+    }
+
+    /**
+     * Permissions are on the transactional id, but the group log finds a transaction by its producer id, which anybody can
+     * guess. Only the coordinator's copy of the transactions is certain to be current.
+     */
+    private boolean ownsProducerId(TransactionalProducer producer) {
+        return images.transactions()
+                .ofProducer(producer.id())
+                .filter(transaction -> transaction.id().equals(producer.transactionalId()))
+                .isPresent();
     }
 
     @Override

@@ -318,6 +318,12 @@ final class BrokerService {
     }
 
     private CompletableFuture<ListedOffset> listOffset(ListOffsetsPartition entry, CallerView view) {
+        ListedOffset.Builder listed = ListedOffset.newBuilder().setPartition(entry.getPartition());
+        Optional<Refusal> denial = view.refusal(DESCRIBE.topic(topicId(entry.getPartition())));
+        if (denial.isPresent()) {
+            return CompletableFuture.completedFuture(
+                    listed.setError(Protos.error(denial.get())).build());
+        }
         OffsetPosition position = switch (entry.getPositionCase()) {
             case EARLIEST -> new OffsetPosition.Earliest();
             case LATEST -> new OffsetPosition.LastStable();
@@ -326,12 +332,6 @@ final class BrokerService {
             case POSITION_NOT_SET ->
                 throw RequestException.invalid("a position is missing: earliest, latest or timestamp");
         };
-        ListedOffset.Builder listed = ListedOffset.newBuilder().setPartition(entry.getPartition());
-        Optional<Refusal> denial = view.refusal(DESCRIBE.topic(topicId(entry.getPartition())));
-        if (denial.isPresent()) {
-            return CompletableFuture.completedFuture(
-                    listed.setError(Protos.error(denial.get())).build());
-        }
         return handlers.listOffsets()
                 .handle(Protos.partitionId(entry.getPartition()), position)
                 .thenApply(found -> listed.setOffset(found.offset())

@@ -32,9 +32,12 @@ final class ClusterService {
         endpoints.unary(
                 ClusterGrpc.getGetNodeStatusMethod(),
                 /* requiresReadyNode= */ false,
-                request -> List.of(DESCRIBE.cluster()),
+                request -> List.of(
+                        request.getTopicId().isEmpty()
+                                ? DESCRIBE.cluster()
+                                : DESCRIBE.topic(Protos.uuid("topic_id", request.getTopicId()))),
                 (caller, request) -> CompletableFuture.completedFuture(
-                        api.view(caller).filter(handlers.nodeStatus().handle())),
+                        api.view(caller).filter(handlers.nodeStatus().handle(request))),
                 GrpcEndpoints.errorField(ClusterGrpc.getGetNodeStatusMethod()));
         endpoints.unary(
                 ClusterGrpc.getCreateTopicMethod(),

@@ -13,24 +13,25 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
-import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.api.Permissions;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.DescribeGroupResponse;
+import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.GroupMember;
 import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.SecurityGrpc;
 import io.raftlog.protocol.v1.TransactionsGrpc;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -38,75 +39,42 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that every gRPC method of the client services goes through {@link Api}. */
+/** Tests that every gRPC method of the client services goes through {@link Api}. {@code GrpcPermissionsTest} has their permissions. */
 class GrpcEndpointsTest {
-    /**
-     * The expected permissions of each method. The name in parentheses is the request field that identifies the
-     * resource.
-     */
-    private static final String PERMISSIONS = """
-            Produce: WRITE TopicId, WRITE TransactionalId(transactional_id)
-            AppendCopies: WRITE TopicId, ALTER TopicId
-            Fetch: READ TopicId
-            ListOffsets: DESCRIBE TopicId
-            TrimPartition: DELETE TopicId
-            InitProducer: IDEMPOTENT_WRITE Cluster
-            GetMetadata: DESCRIBE Topic(topics)
-            GetNodeStatus: DESCRIBE Cluster; at any time
-            CreateTopic: CREATE Topic(name)
-            AlterTopic: ALTER_CONFIGS Topic(name)
-            DeleteTopic: DELETE Topic(name)
-            GetCompaction: DESCRIBE TopicId
-            MoveReplicas: ALTER Cluster
-            CancelMove: ALTER Cluster
-            ChangeNode: ALTER Cluster
-            RaiseLevel: ALTER Cluster
-            Recover: ALTER Cluster; at any time
-            GroupHeartbeat: READ Group(group_id), DESCRIBE Topic(topics)
-            AwaitAssignmentChange: READ Group(group_id)
-            CommitOffsets: READ Group(group_id), READ TopicId, WRITE TransactionalId(transactional_id)
-            FetchOffsets: DESCRIBE Group(group_id)
-            ListGroups: DESCRIBE Group(*)
-            DescribeGroup: DESCRIBE Group(group_id)
-            GetGroupLag: DESCRIBE Group(group_ids)
-            GetGroupHistory: DESCRIBE Group(group_id)
-            ResetOffsets: READ Group(group_id)
-            UndoReset: READ Group(group_id)
-            DeleteGroup: DELETE Group(group_id)
-            ListGroupConfigs: DESCRIBE_CONFIGS Group(*)
-            SetGroupConfigs: ALTER_CONFIGS Group(group_id)
-            BeginTransaction: WRITE TransactionalId(group_id/12c500ed-0b78-3910-9fb4-6af000000000), WRITE TopicId
-            ListTransactions: DESCRIBE TransactionalId(*)
-            AbortTransaction: WRITE TransactionalId(transactional_id)
-            """;
+    /** The methods that need no permission. Their lists are filtered instead. */
+    private static final List<String> FILTERED =
+            List.of("ListGroups", "ListGroupConfigs", "ListTransactions", "WhoAmI");
 
     private static final List<MethodDescriptor<?, ?>> METHODS = Stream.of(
                     BrokerGrpc.getServiceDescriptor(),
                     ClusterGrpc.getServiceDescriptor(),
                     GroupsGrpc.getServiceDescriptor(),
-                    TransactionsGrpc.getServiceDescriptor())
+                    TransactionsGrpc.getServiceDescriptor(),
+                    SecurityGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())
             .toList();
 
     @Test
-    void everyMethodNeedsItsPermissionsAndAllButTheStatusNeedAReadyNode() throws IOException {
-        List<Permission> checked = new CopyOnWriteArrayList<>();
-        Authorizer recording = (caller, permission) -> {
-            checked.add(permission);
-            return true;
-        };
-        var table = new StringBuilder();
-        try (var server = new MemoryGrpcServer(1 << 20, recording, NodeMeter.NONE)) {
+    void allMethodsButTheStatusAndTheRecoveryNeedAReadyNode() throws IOException {
+        try (var server = new MemoryGrpcServer(1 << 20)) {
             server.node.gate.stop();
-            for (MethodDescriptor<?, ?> method : METHODS) {
-                checked.clear();
-                boolean refused = call(server, method).contains("the node is stopping");
-                table.append(method.getBareMethodName() + ": " + Permissions.text(checked)
-                        + (refused ? "" : "; at any time") + "\n");
-            }
-        }
 
-        assertThat(table.toString()).isEqualTo(PERMISSIONS);
+            assertThat(METHODS)
+                    .filteredOn(method -> !call(server, method).contains("the node is stopping"))
+                    .containsExactly(ClusterGrpc.getGetNodeStatusMethod(), ClusterGrpc.getRecoverMethod());
+        }
+    }
+
+    /** Clients give up on a denial, and the ACLs of a node that is not ready may be old. */
+    @Test
+    void aNodeThatIsNotReadyDeniesNothingAndTellsAStrangerNoReason() throws IOException {
+        try (var server = new MemoryGrpcServer(1 << 20, (caller, permission) -> false, NodeMeter.NONE)) {
+            server.node.gate.stop();
+
+            assertThat(METHODS)
+                    .allSatisfy(
+                            method -> assertThat(call(server, method)).contains("the node is starting or stopping"));
+        }
     }
 
     @Test
@@ -118,19 +86,35 @@ class GrpcEndpointsTest {
                 counted.add(method + " " + code);
             }
         };
-        Authorizer denying = (caller, permission) -> false;
-        try (var server = new MemoryGrpcServer(1 << 20, denying, meter)) {
-            for (MethodDescriptor<?, ?> method : METHODS) {
-                assertThat(call(server, method)).as(method.getFullMethodName()).contains("denied for 127.0.0.1");
+        List<MethodDescriptor<?, ?>> guarded = METHODS.stream()
+                .filter(method -> !FILTERED.contains(method.getBareMethodName()))
+                .toList();
+        try (var server = new MemoryGrpcServer(1 << 20, (caller, permission) -> false, meter)) {
+            for (MethodDescriptor<?, ?> method : guarded) {
+                assertThat(call(server, method)).as(method.getFullMethodName()).contains("User:ANONYMOUS lacks");
             }
 
             assertThat(server.node.proposed).isEmpty();
             assertThat(server.partition.appends).isEmpty();
             await().atMost(MemoryGrpcServer.DEADLINE)
                     .untilAsserted(() -> assertThat(counted)
-                            .containsExactlyInAnyOrderElementsOf(METHODS.stream()
-                                    .map(method -> method.getBareMethodName() + " " + ErrorCode.LIMIT_EXCEEDED.label())
+                            .containsExactlyInAnyOrderElementsOf(guarded.stream()
+                                    .map(method -> method.getBareMethodName() + " " + ErrorCode.NOT_AUTHORIZED.label())
                                     .toList()));
+        }
+    }
+
+    @Test
+    void onlyWhoMayDescribeAllTopicsAndGroupsSeesTheTextOfNotices() throws IOException {
+        try (var server = new MemoryGrpcServer(
+                1 << 20,
+                (caller, permission) -> !permission.equals(Permission.Operation.DESCRIBE.allGroups()),
+                NodeMeter.NONE)) {
+            assertThat(ClusterGrpc.newBlockingStub(server.channel)
+                            .getNodeStatus(GetNodeStatusRequest.getDefaultInstance())
+                            .toString())
+                    .contains("code: " + ErrorCode.STORAGE_FULL.id(), "quarantined")
+                    .doesNotContain("it is full", "its log is short");
         }
     }
 
@@ -187,6 +171,9 @@ class GrpcEndpointsTest {
                 message.setField(field, value);
             }
         }
+        // A fetch without a size is invalid before its topics are looked at.
+        Optional.ofNullable(message.getDescriptorForType().findFieldByName("max_bytes"))
+                .ifPresent(field -> message.setField(field, 1));
         return message.build();
     }
 }

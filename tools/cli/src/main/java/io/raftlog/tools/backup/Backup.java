@@ -12,6 +12,7 @@ import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.GroupOffset;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
+import io.raftlog.tools.cli.output.CommandFailure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -135,6 +136,11 @@ public final class Backup {
     }
 
     private static Topic withoutRecords(io.raftlog.client.admin.Topic topic) {
+        if (topic.hidesConfigs()) {
+            throw CommandFailure.failed(
+                    "the settings of topic " + topic.name() + " are hidden from this user, and a backup needs them",
+                    "ask an admin to run: raftlog acl add USER describe-configs topic " + topic.name());
+        }
         return new Topic(
                 topic.name(),
                 topic.id(),

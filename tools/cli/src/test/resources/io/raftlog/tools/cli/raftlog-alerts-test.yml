@@ -14,6 +14,9 @@ tests:
   - {series: 'raftlog_budget_used_bytes{budget="offsets",node="2"}', values: '0x8 95x72'}
   - {series: 'raftlog_budget_limit_bytes{budget="fetch_sessions",node="2"}', values: '100x80'}
   - {series: 'raftlog_budget_used_bytes{budget="fetch_sessions",node="2"}', values: '100x80'}
+  - {series: 'raftlog_logins_total{result="failed",node="2"}', values: '0+15x80'}
+  - {series: 'raftlog_logins_total{result="failed",node="3"}', values: '0x8 3x72'}
+  - {series: 'raftlog_denials_total{enforced="false",node="2"}', values: '0+15x80'}
   alert_rule_test:
   - {eval_time: 3m, alertname: RaftlogNodeDown}
   - eval_time: 4m
@@ -33,3 +36,8 @@ tests:
   - eval_time: 15m
     alertname: RaftlogHeapShareFull
     exp_alerts: [{exp_labels: {severity: warning, budget: offsets, node: "2"}, exp_annotations: {summary: "node 2 has used over 90% of its heap for offsets", run: "raftlog cluster info -o wide"}}]
+  # A mistyped password on node 3 is no alert, and neither is what the mode observe lets pass.
+  - eval_time: 15m
+    alertname: RaftlogLoginsFail
+    exp_alerts: [{exp_labels: {severity: warning, result: failed, node: "2"}, exp_annotations: {summary: "logins keep failing on node 2", run: "grep login_failed audit.log, in the node's data directory"}}]
+  - {eval_time: 15m, alertname: RaftlogRequestsDenied}

@@ -30,6 +30,7 @@ import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AbortTransactionRequest;
 import io.raftlog.protocol.v1.AlterTopicRequest;
@@ -179,7 +180,12 @@ public final class RoutedAdmin implements Admin {
                 .distinct()
                 .map(nodes::get)
                 .filter(Objects::nonNull)
-                .map(node -> requestStatus(node).handle((status, thrown) -> Optional.ofNullable(status)))
+                .map(node -> requestStatus(
+                                node,
+                                GetNodeStatusRequest.newBuilder()
+                                        .setTopicId(ByteStrings.of(topic.id()))
+                                        .build())
+                        .handle((status, thrown) -> Optional.ofNullable(status)))
                 .toList();
         return Futures.all(futures).thenApply(statuses -> {
             Map<PartitionId, ReplicaStatus> leaders = new HashMap<>();
@@ -384,7 +390,11 @@ public final class RoutedAdmin implements Admin {
     }
 
     private CompletableFuture<NodeStatus> requestStatus(NodeAddress node) {
-        return router.call(node, ClusterGrpc.getGetNodeStatusMethod(), GetNodeStatusRequest.getDefaultInstance())
+        return requestStatus(node, GetNodeStatusRequest.getDefaultInstance());
+    }
+
+    private CompletableFuture<NodeStatus> requestStatus(NodeAddress node, GetNodeStatusRequest request) {
+        return router.call(node, ClusterGrpc.getGetNodeStatusMethod(), request)
                 .thenApply(response ->
                         Descriptions.node(response, router.metadata().view()));
     }

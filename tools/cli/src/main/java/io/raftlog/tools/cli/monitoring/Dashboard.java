@@ -65,6 +65,13 @@ final class Dashboard {
             new Panel("Replicas", "short", "sum by (node, role) (raftlog_replicas{$in})", "node {{node}} {{role}}"),
             new Panel(
                     "Topic size, all replicas", "bytes", "sum by (topic) (raftlog_topic_size_bytes{$in})", "{{topic}}"),
+            new Panel("Logins", "short", increase("result", "raftlog_logins_total"), "{{result}}"),
+            new Panel(
+                    "Denied permissions",
+                    "short",
+                    increase("enforced", "raftlog_denials_total"),
+                    "enforced: {{enforced}}"),
+            new Panel("Security mode", "none", "sum by (mode) (raftlog_security_mode{$in})", "nodes in {{mode}}"),
             new Panel("Free disk space", "bytes", "raftlog_disk_free_bytes{$in}", "node {{node}}"),
             new Panel("CPU usage", "percentunit", "process_cpu_usage{$in}", "node {{node}}"),
             new Panel("Heap", "bytes", "sum by (node) (jvm_memory_used_bytes{area=\"heap\", $in})", "node {{node}}"),

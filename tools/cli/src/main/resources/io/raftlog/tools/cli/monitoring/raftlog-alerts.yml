@@ -59,3 +59,22 @@ groups:
     for: 5m
     labels: {severity: warning}
     annotations: {summary: "p99 produce latency is {{ $value }} s", run: "raftlog cluster info -o wide"}
+  - alert: RaftlogLoginsFail
+    expr: rate(raftlog_logins_total{result="failed"}[5m]) > 0.1
+    for: 10m
+    labels: {severity: warning}
+    annotations: {summary: "logins keep failing on node {{ $labels.node }}", run: "grep login_failed audit.log, in the node's data directory"}
+  - alert: RaftlogRequestsDenied
+    expr: rate(raftlog_denials_total{enforced="true"}[5m]) > 0.1
+    for: 10m
+    labels: {severity: warning}
+    annotations: {summary: "node {{ $labels.node }} keeps denying requests", run: "grep denied audit.log, in the node's data directory"}
+  - alert: RaftlogAuditEventsLost
+    expr: increase(raftlog_audit_lost_total[15m]) > 0
+    labels: {severity: warning}
+    annotations: {summary: "the audit log of node {{ $labels.node }} lacks events", run: "raftlog cluster health"}
+  - alert: RaftlogCertificateExpires
+    expr: raftlog_certificates_expiring > 0
+    for: 5m
+    labels: {severity: warning}
+    annotations: {summary: "a certificate of node {{ $labels.node }} expires soon", run: "raftlog cluster health"}

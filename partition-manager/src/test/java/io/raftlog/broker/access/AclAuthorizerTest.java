@@ -1,0 +1,213 @@
+package io.raftlog.broker.access;
+
+import static io.raftlog.broker.access.Permission.Operation.ALTER;
+import static io.raftlog.broker.access.Permission.Operation.CREATE;
+import static io.raftlog.broker.access.Permission.Operation.DELETE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+import static io.raftlog.broker.access.Permission.Operation.READ;
+import static io.raftlog.broker.access.Permission.Operation.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.access.Permission.Resource;
+import io.raftlog.broker.api.MemoryNode;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.v1.ChangeAccess;
+import io.raftlog.model.Acl;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.SecurityProtos;
+import io.raftlog.protocol.v1.ExplainAccessRequest;
+import io.raftlog.protocol.v1.NodeSecurityStatus;
+import java.net.InetAddress;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class AclAuthorizerTest {
+    private static final Caller PLAIN = Caller.anonymous(InetAddress.getLoopbackAddress(), "connection");
+    private static final Caller SHOP = Caller.anonymous(InetAddress.getLoopbackAddress(), "connection", "default", true)
+            .loggedIn("User:shop", false);
+
+    private final MemoryNode node = new MemoryNode();
+    private final List<String> lines = new ArrayList<>();
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private SecurityMode mode = SecurityMode.ENFORCE;
+    private final AuditLog audit =
+            new AuditLog(1, () -> now, text -> lines.addAll(text.lines().toList()));
+    private final AclAuthorizer authorizer =
+            new AclAuthorizer(node.images::latest, () -> mode, Set.of("User:root"), audit, () -> now);
+
+    @BeforeEach
+    void raiseLevel() {
+        node.propose(Commands.raiseLevel(
+                        Commands.ACCESS_LEVEL, node.images.latest().nodes().keySet()))
+                .join();
+    }
+
+    @Test
+    void eachModeDeniesWhatItPromises() {
+        List<Permission> asked = List.of(READ.topic("orders"), ALTER.cluster(), ALTER.security());
+        for (SecurityMode each : SecurityMode.values()) {
+            mode = each;
+            List<Permission> denied = switch (each) {
+                case OPEN -> List.of();
+                case OBSERVE -> List.of(ALTER.security());
+                case ENFORCE -> asked;
+            };
+
+            assertThat(authorizer.check(SHOP, "Request", asked).permissions()).containsExactlyElementsOf(denied);
+            assertThat(asked)
+                    .filteredOn(permission -> !authorizer.allows(SHOP, permission))
+                    .isEqualTo(denied);
+            assertThat(authorizer
+                            .check(SHOP.loggedIn("User:root", false), "Request", asked)
+                            .isEmpty())
+                    .isTrue();
+            assertThat(authorizer
+                            .check(SHOP.loggedIn("User:admin", true), "Request", asked)
+                            .isEmpty())
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void theClustersAclsImplyWhatTheyImplyInKafka() {
+        add(Acls.of("create cluster"), Acls.of("delete cluster"), Acls.of("idempotent-write cluster"));
+        add(Acls.of("deny create topic orders"));
+
+        assertThat(List.of(CREATE.topic("orders"), DELETE.topic("orders"), WRITE.anyTopic()))
+                .allMatch(permission -> authorizer.allows(SHOP, permission));
+        assertThat(List.of(DELETE.records(new Resource.Topic("orders")), DESCRIBE.topic("orders"), DELETE.group("g")))
+                .noneMatch(permission -> authorizer.allows(SHOP, permission));
+        assertThat(authorizer.authorizedOperations(SHOP, new Resource.Topic("orders")))
+                .isEmpty();
+        assertThat(authorizer
+                        .explain(ExplainAccessRequest.newBuilder()
+                                .setPrincipal("User:shop")
+                                .setOperation(io.raftlog.protocol.v1.Acl.Operation.CREATE)
+                                .setResourceType(io.raftlog.protocol.v1.Acl.ResourceType.TOPIC)
+                                .setResourceName("orders")
+                                .build())
+                        .getRule())
+                .isEqualTo(SecurityProtos.toProto(Acls.of("create cluster")));
+    }
+
+    @Test
+    void aRefusalNamesThePermissionAndTheCommand() {
+        add(Acls.of("deny read topic pay*"));
+
+        assertThat(refusal(WRITE.topic("orders")))
+                .isEqualTo(new Refusal(
+                        ErrorCode.NOT_AUTHORIZED,
+                        "User:shop lacks the permission write on topic \"orders\": no ACL allows it",
+                        "ask an admin to run: raftlog acl add shop write topic orders"));
+        assertThat(refusal(READ.topic("payroll")).hint()).endsWith("raftlog acl remove shop read topic 'pay*' --deny");
+    }
+
+    /** An admin may run the command without a look, so a name must not make it grant more. */
+    @Test
+    void aChosenNameCannotWidenTheCommand() {
+        assertThat(refusal(READ.group("*")).hint()).doesNotContain("raftlog");
+        assertThat(refusal(READ.group("a\nb")).hint()).doesNotContain("raftlog");
+        assertThat(refusal(READ.group("g*")).hint()).endsWith("add shop read group 'g*' --literal");
+        assertThat(refusal(READ.group("g; rm x")).hint()).endsWith("add shop read group 'g; rm x'");
+        assertThat(refusal(READ.group("--deny")).hint()).endsWith("add -- shop read group --deny");
+    }
+
+    @Test
+    void aRefusalForAnIdNamesOnlyATopicThatTheCallerMayDescribe() {
+        UUID id = node.topic("payroll", 1).id();
+        add(Acls.of("deny read topic payroll"), Acls.of("deny describe topic payroll2"));
+        assertThat(List.of(refusal(READ.topic(id)), refusal(WRITE.topic(id)), refusal(DESCRIBE.allTopics())))
+                .allSatisfy(refusal -> assertThat(refusal.toString()).doesNotContain("payroll"));
+
+        add(Acls.of("describe topic payroll"));
+        assertThat(refusal(WRITE.topic(id)).hint()).endsWith("add shop write topic payroll");
+    }
+
+    @Test
+    void anUnknownIdDoesNotPassEvenWithAWildcard() {
+        add(Acls.of("all topic *"));
+        UUID deleted = node.topic("old", 1).id();
+        node.propose(Commands.deleteTopic(deleted)).join();
+
+        assertThat(refusal(READ.topic(new UUID(1, 0))).code().retriable()).isTrue();
+        assertThat(refusal(READ.topic(deleted)).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC);
+    }
+
+    @Test
+    void aRequestCausesFewAuditLinesAndAFilterNone() {
+        authorizer.allows(SHOP, READ.topic("filtered"));
+        authorizer.check(SHOP, "Fetch", topics(1_000));
+        audit.close();
+
+        assertThat(lines).hasSize(AclAuthorizer.MAX_AUDITED + 1).noneMatch(line -> line.contains("filtered"));
+        assertThat(lines.get(0)).contains("\"result\":\"denied\"", "\"resource\":\"topic:t0\",\"rule\":\"no ACL\"");
+        assertThat(audit.total(AuditLog.Result.DENIED)).isEqualTo(1_000);
+    }
+
+    @Test
+    void theSuggestionsAllowWhatWasObservedAndNoMore() {
+        mode = SecurityMode.OBSERVE;
+        add(Acls.of("deny read topic payroll"));
+        List<Permission> needed = List.of(
+                DESCRIBE.topic("orders"),
+                WRITE.topic(node.topic("orders", 1).id()),
+                WRITE.anyTopic(),
+                DESCRIBE.group("g"));
+        authorizer.check(SHOP, "Request", needed);
+        authorizer.check(SHOP, "Request", List.of(READ.group("*"), READ.topic("payroll")));
+
+        Set<Acl> suggested = authorizer.suggest(authorizer.observed().getObservationsList());
+        assertThat(suggested).containsExactly(Acls.of("write topic orders"), Acls.of("describe group g"));
+
+        add(suggested.toArray(Acl[]::new));
+        mode = SecurityMode.ENFORCE;
+        assertThat(authorizer.check(SHOP, "Request", needed).isEmpty()).isTrue();
+        assertThat(authorizer.observed().getObservationsList())
+                .singleElement()
+                .matches(seen -> seen.getResourceName().equals("payroll"));
+    }
+
+    @Test
+    void observationsAreBoundedAndExpire() {
+        mode = SecurityMode.OBSERVE;
+        for (int i = 0; i <= Observations.MAX_CLIENTS; i++) {
+            authorizer.check(PLAIN.withClientId("client" + i), "Request", List.of());
+        }
+        authorizer.check(PLAIN, "Request", topics(Observations.MAX_ACTIONS));
+        authorizer.check(SHOP, "Request", topics(1));
+
+        NodeSecurityStatus.Builder full = authorizer.observed();
+        assertThat(full.getIncomplete()).isTrue();
+        assertThat(full.getClientsList()).hasSize(Observations.MAX_CLIENTS).noneMatch(client -> client.getEncrypted());
+        assertThat(full.getObservationsList())
+                .hasSize(Observations.MAX_ACTIONS_PER_PRINCIPAL + 1)
+                .anyMatch(seen -> seen.getPrincipal().equals("User:shop"));
+
+        now = now.plus(Observations.RETENTION).plusSeconds(1);
+        assertThat(authorizer.observed().build()).isEqualTo(NodeSecurityStatus.getDefaultInstance());
+    }
+
+    private static List<Permission> topics(int count) {
+        return IntStream.range(0, count).mapToObj(i -> READ.topic("t" + i)).toList();
+    }
+
+    private Refusal refusal(Permission permission) {
+        return authorizer.check(SHOP, "Request", List.of(permission)).first();
+    }
+
+    private void add(Acl... acls) {
+        var alter = ChangeAccess.AlterAcls.newBuilder().addAllAdd(SecurityProtos.aclsToProto(List.of(acls)));
+        node.propose(Commands.changeAccess(
+                        UUID.randomUUID(), ChangeAccess.newBuilder().setAlterAcls(alter)))
+                .join();
+        assertThat(node.images.latest().access().acls()).contains(acls);
+    }
+}
