@@ -43,7 +43,7 @@ public final class ServerTls implements AutoCloseable {
      */
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final int MAX_CERTIFICATE_LIST_BYTES = 32 << 10;
+    static final int MAX_CERTIFICATE_LIST_BYTES = 32 << 10;
 
     /** The cipher suites with forward secrecy and authenticated encryption. */
     private static final List<String> CIPHERS = List.of(

@@ -36,6 +36,9 @@ final class TlsDetector extends ChannelDuplexHandler {
 
     private static final Duration MAX_HOLD = Duration.ofMinutes(1);
 
+    /** More than a client's part of a handshake, whose largest message is the list of its certificates. */
+    private static final int MAX_HANDSHAKE_BYTES = 2 * ServerTls.MAX_CERTIFICATE_LIST_BYTES;
+
     private final Optional<Handshakes> handshakes;
     private final Function<Executor, SslHandler> newHandler;
     private @Nullable PendingWriteQueue earlyWrites;
@@ -91,7 +94,7 @@ final class TlsDetector extends ChannelDuplexHandler {
         }
         handshake = admitted;
         tls = newHandler.apply(admitted);
-        context.pipeline().addBefore(context.name(), null, tls);
+        context.pipeline().addBefore(context.name(), null, new ReadLimit()).addBefore(context.name(), null, tls);
         context.pipeline().fireChannelRead(hello);
     }
 
@@ -100,6 +103,7 @@ final class TlsDetector extends ChannelDuplexHandler {
         if (!(event instanceof SslHandshakeCompletionEvent completion) || tls == null) {
             context.fireUserEventTriggered(event);
         } else if (completion.isSuccess()) {
+            context.pipeline().remove(ReadLimit.class).resume(context);
             open(context, new Transport.Encrypted(clientCertificates(tls)));
         } else {
             refuse(context, new Transport.Refused(true, describe(completion.cause())));
@@ -162,6 +166,42 @@ final class TlsDetector extends ChannelDuplexHandler {
         }
         if (earlyWrites != null && !earlyWrites.isEmpty()) {
             earlyWrites.removeAndFailAll(new ClosedChannelException());
+        }
+    }
+
+    /**
+     * Stops reading from a client that sends more than a handshake needs, because {@link SslHandler} buffers all that
+     * arrives while a task waits for its turn. The connection is not closed, because a client may send its first
+     * requests before the server has checked its certificate.
+     */
+    private static final class ReadLimit extends ChannelDuplexHandler {
+        private long received;
+
+        private boolean isReached() {
+            return received > MAX_HANDSHAKE_BYTES;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            received += ((ByteBuf) message).readableBytes();
+            if (isReached()) {
+                context.channel().config().setAutoRead(false);
+            }
+            context.fireChannelRead(message);
+        }
+
+        /** {@link SslHandler} requests reads during a handshake even if auto-read is off. */
+        @Override
+        public void read(ChannelHandlerContext context) {
+            if (!isReached()) {
+                context.read();
+            }
+        }
+
+        void resume(ChannelHandlerContext context) {
+            if (isReached()) {
+                context.channel().config().setAutoRead(true);
+            }
         }
     }
 }

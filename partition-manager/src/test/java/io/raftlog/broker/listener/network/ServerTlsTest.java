@@ -3,6 +3,7 @@ package io.raftlog.broker.listener.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -25,9 +26,17 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -36,6 +45,7 @@ class ServerTlsTest {
     private static final String HOST = "127.0.0.1";
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int MAX_HANDSHAKES = 16;
+    private static final int EARLY_BYTES = 2 << 20;
 
     @ParameterizedTest
     @EnumSource(names = {"OPENSSL", "JDK"})
@@ -73,6 +83,51 @@ class ServerTlsTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"OPENSSL", "JDK"})
+    void aHandshakeThatWaitsForTheNodeBuffersLittleAndLosesNothing(SslProvider provider) throws Exception {
+        ClusterAuthority authority = ClusterAuthority.create(Instant.now());
+        CertifiedKey key = authority.issueServer(List.of(HOST), Instant.now());
+        var verdict = new CompletableFuture<Void>();
+        var handshakes = new SlotPool("handshakes", MAX_HANDSHAKES, Integer.MAX_VALUE, System::nanoTime);
+        var accepted = new CompletableFuture<Channel>();
+        var received = new AtomicLong();
+        var decrypted = new AtomicLong();
+        EventLoopGroup network = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+        SSLContext client = SSLContext.getInstance("TLSv1.3");
+        client.init(
+                new KeyManager[] {manager(authority.issueAdmin(Instant.now()))},
+                new TrustManager[] {new TrustsAll(verdict)},
+                null);
+        try (ServerTls tls = ServerTls.start(manager(key), Optional.of(new TrustsAll(verdict)), handshakes, provider)) {
+            Channel server = BoundedAcceptor.bind(
+                    new NodeAddress(HOST, 0), network, NodeBudgets.ofHeap().kafkaConnections(), (connection, slot) -> {
+                        connection.pipeline().addLast(new Counter(decrypted));
+                        tls.addTo(connection, ServerTls.Protocol.KAFKA);
+                        connection.pipeline().addFirst(new Counter(received));
+                        accepted.complete(connection);
+                    });
+            int port = ((InetSocketAddress) server.localAddress()).getPort();
+            // In TLS 1.3 a client may send data before the server has checked its certificate.
+            var sent = new FutureTask<>(() -> {
+                Socket socket = client.getSocketFactory().createSocket(HOST, port);
+                socket.getOutputStream().write(new byte[EARLY_BYTES]);
+                return socket;
+            });
+            new Thread(sent).start();
+            Channel connection = accepted.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            await().atMost(TIMEOUT).until(() -> !connection.config().isAutoRead() || received.get() > EARLY_BYTES);
+
+            assertThat(received).hasValueLessThan(EARLY_BYTES / 8);
+            verdict.complete(null);
+            await().atMost(TIMEOUT).until(() -> decrypted.get() == EARLY_BYTES);
+            sent.get().close();
+        } finally {
+            verdict.complete(null);
+            network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        }
+    }
+
     private static Socket connect(int port, List<Socket> open) throws Exception {
         var socket = new Socket(HOST, port);
         socket.setSoTimeout((int) TIMEOUT.toMillis());
@@ -88,6 +143,54 @@ class ServerTlsTest {
         KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keys.init(store, passphrase);
         return (X509ExtendedKeyManager) keys.getKeyManagers()[0];
+    }
+
+    private static final class Counter extends ChannelInboundHandlerAdapter {
+        private final AtomicLong total;
+
+        Counter(AtomicLong total) {
+            this.total = total;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object bytes) {
+            total.addAndGet(((ByteBuf) bytes).readableBytes());
+            context.fireChannelRead(bytes);
+        }
+    }
+
+    /** Trusts a server at once, and a client when the verdict completes. */
+    private static final class TrustsAll extends X509ExtendedTrustManager {
+        private final CompletableFuture<Void> verdict;
+
+        TrustsAll(CompletableFuture<Void> verdict) {
+            this.verdict = verdict;
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine) {
+            verdict.join();
+        }
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket) {}
+
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String authType) {}
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine) {}
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket) {}
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String authType) {}
+
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return new X509Certificate[0];
+        }
     }
 
     private static final class Echo extends ChannelInboundHandlerAdapter {
