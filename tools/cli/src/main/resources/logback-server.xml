@@ -35,6 +35,9 @@
   <logger name="org.apache.kafka.coordinator.common.runtime" level="WARN"/>
   <logger name="org.apache.kafka.server.util.timer" level="WARN"/>
   <logger name="org.apache.kafka.common.metrics" level="WARN"/>
+  <!-- At DEBUG, gRPC logs the headers of each call, which have passwords and tokens. -->
+  <logger name="io.grpc.netty.NettyClientHandler" level="ERROR"/>
+  <logger name="io.grpc.netty.NettyServerHandler" level="ERROR"/>
   <root level="${raftlog.log.level:-INFO}">
     <appender-ref ref="file"/>
   </root>

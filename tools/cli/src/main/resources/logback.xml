@@ -10,6 +10,9 @@
   </appender>
   <!-- Libraries log only errors, because commands report failures themselves. -->
   <logger name="io.raftlog" level="${raftlog.log.level:-WARN}"/>
+  <!-- At DEBUG, gRPC logs the headers of each call, which have passwords and tokens. -->
+  <logger name="io.grpc.netty.NettyClientHandler" level="ERROR"/>
+  <logger name="io.grpc.netty.NettyServerHandler" level="ERROR"/>
   <root level="${raftlog.log.level:-ERROR}">
     <appender-ref ref="stderr"/>
   </root>

@@ -10,6 +10,7 @@ import io.raftlog.protocol.ErrorCode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.config.LogLevelConfig;
@@ -28,6 +29,10 @@ public final class LogLevels {
      * health.
      */
     public static final String NOTICE_LOGGER = "io.raftlog.broker.NoticeLog";
+
+    /** At DEBUG, these log the headers of each gRPC call, which have passwords and tokens. */
+    private static final Set<String> HEADER_LOGGERS =
+            Set.of("io.grpc.netty.NettyClientHandler", "io.grpc.netty.NettyServerHandler");
 
     private static final String ROOT = "root";
 
@@ -53,6 +58,8 @@ public final class LogLevels {
                 throw invalidConfig("there is no logger " + operation.key());
             } else if (operation.key().equals(NOTICE_LOGGER)) {
                 throw invalidConfig("notices are always logged, so the level of " + NOTICE_LOGGER + " is fixed");
+            } else if (HEADER_LOGGERS.contains(operation.key())) {
+                throw invalidConfig(operation.key() + " could log passwords, so its level is fixed");
             }
             levels.put(logger, level(operation));
         }

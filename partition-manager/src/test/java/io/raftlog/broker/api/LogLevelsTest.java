@@ -9,6 +9,7 @@ import io.raftlog.broker.runtime.RequestException;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,5 +26,16 @@ class LogLevelsTest {
                 .isInstanceOf(RequestException.class)
                 .hasMessageContaining("is fixed");
         assertThat(other.isTraceEnabled()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"io.grpc.netty.NettyClientHandler", "io.grpc.netty.NettyServerHandler"})
+    void nobodyCanMakeGrpcLogTheHeadersWithPasswords(String name) {
+        var change =
+                List.of(new Operation(OpType.SET, LoggerFactory.getLogger(name).getName(), "DEBUG"));
+
+        assertThatThrownBy(() -> LogLevels.alter(change, false))
+                .isInstanceOf(RequestException.class)
+                .hasMessageContaining("is fixed");
     }
 }

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.raftlog.client.ClientConfig;
@@ -66,6 +70,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /** The SDK and an HTTP client against one node that enforces security. */
 @Slow("starts a node")
@@ -127,6 +132,26 @@ class SecuredClientPortsTest {
             assertThat(read(client, "orders", 1)).containsExactly(large);
             assertThat(client.admin().security().whoAmI().join().principal()).isEqualTo("User:orders");
         }
+    }
+
+    @Test
+    void grpcLogsNoPasswordAtTheLowestLevel() {
+        var libraries = (Logger) LoggerFactory.getLogger("io.grpc");
+        var log = new ListAppender<ILoggingEvent>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        libraries.addAppender(log);
+        libraries.setAdditive(false);
+        libraries.setLevel(Level.TRACE);
+        try (RaftlogClient client = RaftlogClient.connect(login("shop", PASSWORD))) {
+            client.admin().security().whoAmI().join();
+        } finally {
+            libraries.setLevel(null);
+            libraries.setAdditive(true);
+            libraries.detachAppender(log);
+        }
+
+        assertThat(log.list).map(ILoggingEvent::getFormattedMessage).noneMatch(line -> line.contains("Basic "));
     }
 
     @Test
