@@ -147,7 +147,13 @@ final class KeyCommands {
                 }
                 case NEW_ISSUES -> {
                     confirm("Nodes that lack step 2, and users of the old CA, will no longer connect.", "rotate");
-                    yield new Rotated(name, 3, List.of(COPY, "older copies of the file then open nothing"));
+                    yield new Rotated(
+                            name,
+                            3,
+                            List.of(
+                                    COPY,
+                                    "older copies of the file then open no new connection",
+                                    "if one was stolen, also restart the nodes one by one, to end its connections"));
                 }
             };
             replace(path().toRealPath(), before.rotate(Instant.now()));
