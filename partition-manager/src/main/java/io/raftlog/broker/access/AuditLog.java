@@ -19,16 +19,19 @@ import java.util.Map;
  * The audit log of a node: one JSON line for each login, refusal and change. An event is written at once, and its
  * repetitions within a minute become one more line with their count.
  *
- * <p>Callers must not be able to push evidence out of the log. So the refusals of one source beyond {@link
- * #MAX_REFUSALS_PER_SOURCE} in a minute are only counted, and refusals cannot take the room of logins and changes. What
- * does not fit is counted in a line of its own.
+ * <p>Callers must not be able to push evidence out of the log. So the events of one source beyond {@link
+ * #MAX_REFUSALS_PER_SOURCE} and {@link #MAX_SUCCESSES_PER_SOURCE} in a minute are only counted, and refusals cannot take
+ * the room of logins and changes. What does not fit is counted in a line of its own.
  *
  * <p>Thread-safe. Only {@link #write} and {@link #close} block.
  */
 public final class AuditLog implements Audit, AutoCloseable {
     static final Duration WINDOW = Duration.ofMinutes(1);
     static final int MAX_REFUSALS_PER_SOURCE = 100;
-    /** The limit of distinct events in a window, and of lines that wait. Refusals may use half of it. */
+    /** The limit of logins, and of allowed requests. Any user can make them distinct, with client ids or dry runs. */
+    static final int MAX_SUCCESSES_PER_SOURCE = 400;
+
+    /** The limit of distinct events in a window, and of lines that wait. Refusals have half of it as their limit. */
     static final int MAX_EVENTS = 2_000;
 
     private static final int MAX_FIELD_LENGTH = 300;
@@ -63,6 +66,9 @@ public final class AuditLog implements Audit, AutoCloseable {
     /** @param details the further fields, as alternating names and values */
     private record Event(Result result, String principal, String address, List<String> details) {}
 
+    /** @param kind the result, or {@code DENIED} for all refusals */
+    private record Source(String name, Result kind) {}
+
     private record Line(Instant time, Event event, long count) {}
 
     private final int nodeId;
@@ -74,10 +80,11 @@ public final class AuditLog implements Audit, AutoCloseable {
     /** The events of this window, with the number of repetitions that no line has yet. */
     private final Map<Event, Long> repetitions = new LinkedHashMap<>();
 
-    private final Map<String, Integer> refusalsBySource = new HashMap<>();
+    private final Map<Source, Integer> linesBySource = new HashMap<>();
     private final Map<Result, Long> totals = new EnumMap<>(Result.class);
     private List<Line> waiting = new ArrayList<>();
     private Instant windowStart = Instant.EPOCH;
+    private int refusalsInWindow;
     private long lost;
     private long lostAndReported;
 
@@ -133,32 +140,38 @@ public final class AuditLog implements Audit, AutoCloseable {
     }
 
     /** Returns whether the writer must be woken. */
-    private synchronized boolean add(Event original, String source, int count) {
+    private synchronized boolean add(Event original, String sourceName, int count) {
         Result result = original.result();
         totals.merge(result, (long) count, Long::sum);
-        Event event = original;
-        if (result.isRefusal()
-                && !repetitions.containsKey(event)
-                && refusalsBySource.getOrDefault(source, 0) >= MAX_REFUSALS_PER_SOURCE) {
-            event = new Event(result, event.principal(), event.address(), List.of("omitted", "too many in a minute"));
-        }
+        boolean refusal = result.isRefusal();
+        // Changes are never merged, because their order matters. So only the waiting lines limit them.
+        boolean merged = result != Result.CHANGED;
+        var source = new Source(sourceName, refusal ? Result.DENIED : result);
+        boolean omitted = merged
+                && !repetitions.containsKey(original)
+                && linesBySource.getOrDefault(source, 0)
+                        >= (refusal ? MAX_REFUSALS_PER_SOURCE : MAX_SUCCESSES_PER_SOURCE);
+        Event event = omitted
+                ? new Event(
+                        result, original.principal(), original.address(), List.of("omitted", "too many in a minute"))
+                : original;
         if (repetitions.computeIfPresent(event, (same, earlier) -> earlier + count) != null) {
             return false;
         }
-        // Changes are never merged, because their order matters. So only the waiting lines limit them.
-        boolean merged = result != Result.CHANGED;
-        int limit = result.isRefusal() ? MAX_EVENTS / 2 : MAX_EVENTS;
-        if (waiting.size() >= limit || (result.isRefusal() && repetitions.size() >= limit)) {
+        int limit = refusal ? MAX_EVENTS / 2 : MAX_EVENTS;
+        boolean fitsWindow = (refusal ? refusalsInWindow : repetitions.size()) < limit;
+        if (waiting.size() >= limit || (!fitsWindow && (refusal || omitted))) {
             lost += count;
             return false;
         }
-        if (merged && repetitions.size() < limit) {
+        if (merged && fitsWindow) {
             windowStart = repetitions.isEmpty() ? clock.instant() : windowStart;
             repetitions.put(event, 0L);
         }
-        if (result.isRefusal()) {
-            refusalsBySource.merge(source, 1, Integer::sum);
+        if (merged) {
+            linesBySource.merge(source, 1, Integer::sum);
         }
+        refusalsInWindow += refusal ? 1 : 0;
         waiting.add(new Line(clock.instant(), event, count));
         return waiting.size() == 1;
     }
@@ -216,7 +229,8 @@ public final class AuditLog implements Audit, AutoCloseable {
                 }
             });
             repetitions.clear();
-            refusalsBySource.clear();
+            linesBySource.clear();
+            refusalsInWindow = 0;
         }
         return lines;
     }
