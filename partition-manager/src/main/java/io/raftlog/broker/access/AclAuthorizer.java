@@ -292,10 +292,17 @@ public final class AclAuthorizer implements Authorizer {
                     .filter(seen -> isIncludedInOthers(seen) == includedInOthers
                             && decide(seen, index).isEmpty())
                     .map(AclAuthorizer::allowing)
-                    .filter(acl -> AccessRules.check(acl).isEmpty())
+                    .filter(acl -> AccessRules.check(acl).isEmpty() && !givesStrangersControl(acl))
                     .forEach(suggested::add);
         }
         return suggested;
+    }
+
+    /** In {@code observe} anybody can cause this observation, and the ACL would let anybody change users and ACLs. */
+    private static boolean givesStrangersControl(Acl acl) {
+        return acl.principal().equals(Caller.ANONYMOUS)
+                && acl.resourceType() == ResourceType.CLUSTER
+                && (acl.operation() == Acl.Operation.ALTER || acl.operation() == Acl.Operation.ALTER_CONFIGS);
     }
 
     private static boolean isIncludedInOthers(Observation seen) {

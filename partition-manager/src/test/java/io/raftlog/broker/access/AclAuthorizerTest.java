@@ -176,6 +176,17 @@ class AclAuthorizerTest {
     }
 
     @Test
+    void noSuggestionLetsStrangersChangeUsersOrQuotas() {
+        mode = SecurityMode.OBSERVE;
+        Permission alterConfigs = Permission.Operation.ALTER_CONFIGS.cluster();
+        authorizer.check(PLAIN, "Request", List.of(ALTER.cluster(), alterConfigs));
+        authorizer.check(SHOP, "Request", List.of(ALTER.cluster()));
+
+        assertThat(authorizer.suggest(authorizer.observed().getObservationsList()))
+                .containsExactly(Acls.of("alter cluster"));
+    }
+
+    @Test
     void observationsAreBoundedAndExpire() {
         mode = SecurityMode.OBSERVE;
         for (int i = 0; i <= Observations.MAX_CLIENTS; i++) {
