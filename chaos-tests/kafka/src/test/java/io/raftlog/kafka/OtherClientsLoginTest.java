@@ -11,10 +11,12 @@ import io.raftlog.client.ClientConfig;
 import io.raftlog.client.Credentials;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Tls;
+import io.raftlog.common.JavaProgram;
 import io.raftlog.model.Acl;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
+import io.raftlog.tools.cli.Main;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -30,6 +32,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -281,6 +284,53 @@ class OtherClientsLoginTest {
                 .contains("the token is not valid");
         assertThat(run("node", "-e", JAVASCRIPT, server, "PLAIN", "guess").output())
                 .contains("wrong user name or password");
+    }
+
+    /** The name and the password have characters that need quoting in one language or another. */
+    @ParameterizedTest
+    @ValueSource(strings = {"--password-from=quoted", "--valid=1h"})
+    void theSettingsOfUserConfigWorkAsPrinted(String login) throws Exception {
+        String user = "o'hara \"" + login.length();
+        Files.writeString(folder.resolve("quoted"), "a \"b\" \\n 'c' `${d}` #e=%s hörse\n");
+        Files.writeString(folder.resolve("line"), "kcat\n");
+        raftlog("user", "create", user, "--password-from=quoted", "--writes=orders", "--creates=orders");
+        for (var file : Map.of("librdkafka", "kcat.conf", "python", "printed.py", "kafkajs", "printed.js")
+                .entrySet()) {
+            String settings = raftlog("user", "config", user, login, "--for", file.getKey());
+            Files.writeString(folder.resolve(file.getValue()), settings);
+        }
+
+        Result kcat = run("kcat", "-F", "kcat.conf", "-P", "-t", "orders", "-l", "line");
+        Result python = run("/usr/bin/python3", "-B", "-c", """
+                from kafka import KafkaProducer
+                from printed import SETTINGS
+                print('offset', KafkaProducer(**SETTINGS).send('orders', b'python').get(60).offset)
+                """);
+        Result kafkajs = run("node", "-e", """
+                const producer = new (require('kafkajs').Kafka)(require('./printed.js')).producer();
+                producer.connect()
+                    .then(() => producer.send({ topic: 'orders', messages: [{ value: 'kafkajs' }] }))
+                    .then(sent => { console.log('offset', sent[0].baseOffset); process.exit(0); });
+                """);
+
+        assertThat(kcat.exitCode()).as(kcat.output()).isZero();
+        assertThat(python.output()).containsPattern("offset \\d");
+        assertThat(kafkajs.output()).containsPattern("offset \\d");
+    }
+
+    /** Runs a command as the admin, and returns its standard output. */
+    private static String raftlog(String... arguments) throws Exception {
+        Stream<String> admin = Stream.of("-b", node.address().toString(), "--security-file", "cluster.pem");
+        Path errors = folder.resolve("errors");
+        Process process = JavaProgram.of(
+                        Main.class, Stream.concat(admin, Stream.of(arguments)).toArray(String[]::new))
+                .directory(folder.toFile())
+                .redirectErrorStream(false)
+                .redirectError(errors.toFile())
+                .start();
+        String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as(Files.readString(errors)).isZero();
+        return printed;
     }
 
     private static Result kcat(String mechanism, String password, String... arguments) throws Exception {

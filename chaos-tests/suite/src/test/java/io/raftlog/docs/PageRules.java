@@ -45,7 +45,8 @@ class PageRules {
             "StartLimitBurst",
             "Test",
             "Properties",
-            "Rules");
+            "Rules",
+            "StandardAuthorizer");
 
     @Test
     void everyLinkLeadsToAFileAndAHeading() throws IOException {

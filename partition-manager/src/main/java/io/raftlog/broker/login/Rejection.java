@@ -24,7 +24,7 @@ public enum Rejection {
             "it has not logged in, and the cluster requires a login",
             ErrorCode.UNAUTHENTICATED,
             "the cluster requires a login",
-            "log in with a password, a token or a certificate; see raftlog user config"),
+            "log in with a password, a token or a certificate: --user NAME, --profile NAME, or see raftlog user config"),
     UNSUPPORTED_MECHANISM(
             "unsupported mechanism",
             AUTHENTICATION_FAILED,

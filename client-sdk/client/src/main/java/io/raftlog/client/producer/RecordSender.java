@@ -65,6 +65,9 @@ public final class RecordSender implements AutoCloseable {
     // The fields below are confined to the event loop.
     private final List<PartitionSender> waitingForFirstIdentity = new ArrayList<>();
     private @Nullable ProducerIdentity firstIdentity;
+    /** Whether the first identity was denied. It is then requested again only for a new record. */
+    private boolean firstIdentityDenied;
+
     private final Set<NodeAddress> failingNodes = new HashSet<>();
     private boolean sweeping;
     private long refreshedAtNanos;
@@ -262,6 +265,11 @@ public final class RecordSender implements AutoCloseable {
                         List<PartitionSender> waiting = List.copyOf(waitingForFirstIdentity);
                         waitingForFirstIdentity.clear();
                         waiting.forEach(sender -> sender.begin(identity));
+                    } else if (isDenied(thrown)) {
+                        firstIdentityDenied = true;
+                        List<PartitionSender> waiting = List.copyOf(waitingForFirstIdentity);
+                        waitingForFirstIdentity.clear();
+                        waiting.forEach(sender -> sender.failAll(CallFailedException.failureOf(thrown)));
                     } else {
                         identityRefused(thrown, this::requestFirstIdentity);
                     }
@@ -273,10 +281,16 @@ public final class RecordSender implements AutoCloseable {
                 .whenComplete((identity, thrown) -> loop.execute(() -> {
                     if (thrown == null) {
                         sender.begin(identity);
+                    } else if (isDenied(thrown)) {
+                        sender.failAll(CallFailedException.failureOf(thrown));
                     } else {
                         identityRefused(thrown, () -> requestFreshIdentity(sender));
                     }
                 }));
+    }
+
+    private static boolean isDenied(Throwable thrown) {
+        return CallFailedException.failureOf(thrown).code() == ErrorCode.NOT_AUTHORIZED;
     }
 
     private void identityRefused(Throwable thrown, Runnable retry) {
@@ -357,6 +371,10 @@ public final class RecordSender implements AutoCloseable {
                 requestFreshIdentity(sender);
             } else if (first == null) {
                 waitingForFirstIdentity.add(sender);
+                if (firstIdentityDenied) {
+                    firstIdentityDenied = false;
+                    requestFirstIdentity();
+                }
             } else {
                 loop.execute(() -> sender.begin(first));
             }

@@ -73,7 +73,8 @@ final class ClientTls extends SslContext {
             builder.trustManager(authorities);
         }
         if (own != null) {
-            builder.keyManager(own.getPrivateKey(), chain);
+            // Netty passes the key through a key store in memory. PKCS #12 would spend 10,000 rounds of PBKDF2 on it.
+            builder.keyStoreType("JKS").keyManager(own.getPrivateKey(), chain);
         }
         return new Loaded(authorities, chain, builder.build());
     }

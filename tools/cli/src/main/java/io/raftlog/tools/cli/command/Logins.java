@@ -86,6 +86,10 @@ public final class Logins {
         settings.putAll(profile.settings());
         String securityFile = settings.remove(Profile.Key.SECURITY_FILE);
         ClientConfig config = new Profile(settings).clientConfig();
+        if (config.credentials() instanceof Credentials.Token token) {
+            // The client would retry an unreadable file until the timeout.
+            var unused = token.tokens().get();
+        }
         if (securityFile == null || (hasLogin(profile) && settings.containsKey(Profile.Key.TLS_CA))) {
             return config;
         }

@@ -5,8 +5,12 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.halt.HaltNotes;
+import io.raftlog.client.Profile;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.tls.CertifiedKey;
+import io.raftlog.tls.PemFile;
 import io.raftlog.tools.cli.command.InstalledNode;
+import io.raftlog.tools.cli.command.Logins;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,12 +27,22 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.TrustManagerFactory;
 
 /**
  * The parts of a bundle that describe one node on this machine. They never include records.
@@ -167,14 +181,26 @@ final class NodeDiagnostics {
         return text.toString();
     }
 
-    /** Sends a GET request to the node and returns the body, even for status 503, whose body gives the reason. */
+    /**
+     * Sends a GET request to the node, as the admin if the node has {@code cluster.pem}. Returns the body, even for
+     * status 503, whose body gives the reason.
+     */
     private String get(String path) throws Exception {
         NodeAddress address = config.call()
                 .http()
                 .map(InstalledNode::connectable)
                 .orElseThrow(() -> CommandFailure.failed("the node has no http.listen"));
-        URI page = URI.create("http://" + address + path);
+        Profile keys = InstalledNode.keys(config.call());
+        Optional<Path> clusterFile = keys.get(Profile.Key.SECURITY_FILE).map(Path::of);
+        URI page = URI.create((clusterFile.isPresent() ? "https://" : "http://") + address + path);
         var connection = (HttpURLConnection) page.toURL().openConnection(Proxy.NO_PROXY);
+        if (connection instanceof HttpsURLConnection https) {
+            Path trusted = keys.get(Profile.Key.TLS_CA).map(Path::of).orElseGet(clusterFile::orElseThrow);
+            logIn(
+                    https,
+                    Logins.authority(clusterFile.orElseThrow()).issueAdmin(Instant.now()),
+                    PemFile.read(trusted).certificates());
+        }
         connection.setConnectTimeout((int) timeout.toMillis());
         connection.setReadTimeout((int) timeout.toMillis());
         try (InputStream body = connection.getResponseCode() == HttpURLConnection.HTTP_UNAVAILABLE
@@ -186,5 +212,31 @@ final class NodeDiagnostics {
         } finally {
             connection.disconnect();
         }
+    }
+
+    private static void logIn(HttpsURLConnection connection, CertifiedKey admin, List<X509Certificate> trusted)
+            throws GeneralSecurityException, IOException {
+        char[] noPassphrase = {};
+        KeyStore store = KeyStore.getInstance("JKS");
+        store.load(null, null);
+        for (X509Certificate certificate : trusted) {
+            store.setCertificateEntry("trusted-" + store.size(), certificate);
+        }
+        var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(store);
+        store.setKeyEntry("admin", admin.key(), noPassphrase, admin.chain().toArray(X509Certificate[]::new));
+        var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(store, noPassphrase);
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+        connection.setSSLSocketFactory(tls.getSocketFactory());
+        // A certificate from another CA does not name the loopback address, so the node's own is accepted as it is.
+        connection.setHostnameVerifier((host, session) -> {
+            try {
+                return trusted.contains(session.getPeerCertificates()[0]);
+            } catch (SSLPeerUnverifiedException e) {
+                return false;
+            }
+        });
     }
 }

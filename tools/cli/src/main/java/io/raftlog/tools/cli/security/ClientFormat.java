@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The clients for which {@code raftlog user config} prints settings, each in that client's own syntax. */
 enum ClientFormat {
@@ -75,7 +76,8 @@ enum ClientFormat {
     static String properties(String prefix, Map<?, String> settings) {
         var text = new StringBuilder();
         settings.forEach((key, value) -> text.append(prefix + key + "="
-                + value.lines().map(ClientFormat::escaped).collect(Collectors.joining("\\n\\\n  ")) + "\n"));
+                + Stream.of(value.split("(?<=\n)")).map(ClientFormat::escaped).collect(Collectors.joining("\\\n  "))
+                + "\n"));
         return text.toString();
     }
 
@@ -83,9 +85,11 @@ enum ClientFormat {
         var escaped = new StringBuilder(line.startsWith(" ") ? "\\" : "");
         line.chars()
                 .forEach(each -> escaped.append(
-                        each == '\\'
-                                ? "\\\\"
-                                : each < ' ' || each > '~' ? "\\u%04x".formatted(each) : Character.toString(each)));
+                        switch (each) {
+                            case '\\' -> "\\\\";
+                            case '\n' -> "\\n";
+                            default -> each < ' ' || each > '~' ? "\\u%04x".formatted(each) : Character.toString(each);
+                        }));
         return escaped.toString();
     }
 
@@ -110,8 +114,10 @@ enum ClientFormat {
                         "sasl.mechanism=" + ClientLogin.MECHANISM,
                         "sasl.username=" + login.user(),
                         "sasl.password=" + password)));
-        if (lines.stream().anyMatch(line -> !line.equals(Names.escaped(line).stripTrailing()))) {
-            throw CommandFailure.failed("librdkafka's files cannot hold a control character, or a space at the end");
+        if (lines.stream()
+                .anyMatch(line -> !line.equals(Names.escaped(line).stripTrailing()) || line.matches("[^=]*= .*"))) {
+            throw CommandFailure.failed(
+                    "librdkafka's files cannot hold a control character, or a space at either end of a value");
         }
         return String.join("\n", lines) + "\n";
     }

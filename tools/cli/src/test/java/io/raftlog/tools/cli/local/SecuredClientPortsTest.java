@@ -19,6 +19,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.StartFrom;
 import io.raftlog.client.Tls;
+import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.client.error.RefusedException;
@@ -152,6 +153,25 @@ class SecuredClientPortsTest {
         }
 
         assertThat(log.list).map(ILoggingEvent::getFormattedMessage).noneMatch(line -> line.contains("Basic "));
+    }
+
+    @Test
+    void aProducerThatMayWriteNowhereIsRefusedUntilItMay() {
+        userOfNewTopic("later");
+        var security = admin.admin().security();
+        Acl describe = allow("reader", Acl.Operation.DESCRIBE, Acl.ResourceType.TOPIC, "later");
+        Acl write = allow("reader", Acl.Operation.WRITE, Acl.ResourceType.TOPIC, "later");
+        security.createUser("reader", PASSWORD, List.of(describe)).join();
+
+        try (RaftlogClient client = RaftlogClient.connect(login("reader", PASSWORD));
+                Producer<String, String> producer = producer(client)) {
+            assertThat(catchThrowable(producer.send("later", null, "denied")::join))
+                    .hasMessageContaining(ErrorCode.NOT_AUTHORIZED.label());
+            security.addAcls(List.of(write), ChangeMode.APPLY).join();
+            producer.send("later", null, "allowed").join();
+
+            assertThat(read(admin, "later", 1)).containsExactly("allowed");
+        }
     }
 
     @Test

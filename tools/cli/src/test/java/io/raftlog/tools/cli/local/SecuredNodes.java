@@ -32,9 +32,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 
-/** Nodes in this process that enforce security, for tests with the SDK. Confined to the test's thread. */
-final class SecuredNodes implements AutoCloseable {
-    static final Duration TIMEOUT = Duration.ofSeconds(60);
+/** Nodes in this process that enforce security, for tests with the SDK and with commands. Confined to the test's thread. */
+public final class SecuredNodes implements AutoCloseable {
+    public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** The ports are below the ephemeral range, so that the OS does not give one away before its node binds it. */
     private static final int MIN_PORT = 20_000;
@@ -43,21 +43,21 @@ final class SecuredNodes implements AutoCloseable {
     private static final AtomicLong NEXT_PORT =
             new AtomicLong(ProcessHandle.current().pid() * 500);
 
-    final ClusterAuthority authority = ClusterAuthority.create(Instant.now());
+    public final ClusterAuthority authority = ClusterAuthority.create(Instant.now());
     private final Path folder;
     private final Map<String, Integer> ports = new HashMap<>();
     private final Map<Integer, Node> running = new TreeMap<>();
 
-    SecuredNodes(Path folder) {
+    public SecuredNodes(Path folder) {
         this.folder = folder;
     }
 
-    static ConditionFactory eventually() {
+    public static ConditionFactory eventually() {
         return await().atMost(TIMEOUT).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
     }
 
-    /** Starts the nodes, and waits until they are ready. */
-    void start(int count, IntFunction<Map<String, String>> overrides) throws Exception {
+    /** Writes {@code cluster.pem} to the folder, starts the nodes, and waits until they are ready. */
+    public void start(int count, IntFunction<Map<String, String>> overrides) throws Exception {
         Path file = folder.resolve("cluster.pem");
         OwnerOnly.write(file, authority.toPem());
         String founders = IntStream.rangeClosed(1, count)
@@ -105,7 +105,7 @@ final class SecuredNodes implements AutoCloseable {
     }
 
     /** Returns a free loopback address, which stays the same for this listener of the node. */
-    NodeAddress address(String listener, int id) {
+    public NodeAddress address(String listener, int id) {
         return new NodeAddress("127.0.0.1", ports.computeIfAbsent(listener + id, key -> freePort()));
     }
 

@@ -1,0 +1,356 @@
+package io.raftlog.tools.cli;
+
+import static io.raftlog.tools.cli.output.ExitCode.DENIED;
+import static io.raftlog.tools.cli.output.ExitCode.FAILED;
+import static io.raftlog.tools.cli.output.ExitCode.NOT_FOUND;
+import static io.raftlog.tools.cli.output.ExitCode.USAGE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
+import io.raftlog.tools.cli.local.SecuredNodes;
+import io.raftlog.tools.cli.output.ExitCode;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The commands for users, ACLs, quotas and profiles, against one node that enforces security. */
+@Slow("starts two nodes")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SecurityCommandsTest {
+    private static final String PASSWORD = "correct: \"hörse\" \\ battery";
+    private static final Pattern REMEDY = Pattern.compile("raftlog acl (add|remove) .*");
+
+    private Path folder;
+    private SecuredNodes nodes;
+    private Operator admin;
+
+    @BeforeAll
+    void start(@TempDir Path temporary) throws Exception {
+        folder = temporary;
+        nodes = new SecuredNodes(folder);
+        nodes.start(
+                1,
+                id -> Map.of(
+                        "default.replication.factor",
+                        "1",
+                        "kafka.listen",
+                        nodes.address("kafka", id).toString()));
+        admin = adminOf(nodes, folder);
+        Files.writeString(folder.resolve("ca.pem"), admin.run("security ca"));
+        Files.writeString(folder.resolve("password"), PASSWORD + "\n");
+        admin.run("topic create orders -p 1");
+        admin.withInput("first\n").run("produce orders");
+    }
+
+    @AfterAll
+    void stop() {
+        nodes.close();
+    }
+
+    @Test
+    void aUserWorksFromItsCreationToItsDeletion() throws IOException {
+        String generated = admin.json("user create shop --writes ord* --reads orders --group shop")
+                .get("password")
+                .asText();
+        Operator shop = user("shop", generated);
+
+        shop.withInput("second\n").run("produce orders");
+        assertThat(shop.run("consume orders -g shop -n 1")).isEqualTo("first\n");
+        assertThat(admin.run("user list")).containsPattern("shop +yes +3");
+        assertThat(admin.run("user describe shop"))
+                .containsPattern("allow +write +topic ord\\*")
+                .doesNotContain(generated);
+        assertThat(admin.fails(FAILED, "user create shop")).contains("exists");
+
+        admin.run("user password shop --password-from password");
+        assertThat(shop.fails(DENIED, "whoami")).startsWith(ErrorCode.AUTHENTICATION_FAILED.label());
+        assertThat(user("shop", PASSWORD).run("whoami")).startsWith("shop   TLS");
+
+        admin.run("acl add shop read topic payroll --deny");
+        assertThat(admin.fails(USAGE, "user delete shop")).contains("3 rules", "--yes");
+        assertThat(admin.run("user delete shop --yes")).contains("this rule stays:  deny shop read topic payroll");
+        user("shop", PASSWORD).fails(DENIED, "whoami");
+        admin.fails(NOT_FOUND, "user describe shop");
+    }
+
+    @Test
+    @LongRunning("a dozen commands, each with its own TLS connection")
+    void aDryRunChangesNothing() {
+        admin.run("user create dry --no-password --reads orders");
+        admin.run("quota set dry --produce 1MB");
+        List<String> before = access(admin);
+
+        Stream.of(
+                        "user create wet --admin",
+                        "user delete dry",
+                        "acl add dry write topic orders",
+                        "acl remove dry read topic orders",
+                        "quota set dry --consume 1MB",
+                        "quota remove dry")
+                .forEach(change -> assertThat(admin.run(change + " --dry-run")).contains("would "));
+
+        assertThat(access(admin)).isEqualTo(before);
+    }
+
+    /** A command may lack several permissions, and each refusal names one. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            writer    | produce orders
+            o'hara    | consume orders -n 1 --group=-$(x)*
+            User:ann  | topic create own -p 1
+            -auditor  | user list
+            limiter   | quota set somebody --produce 1MB
+            """)
+    void theCommandsThatRefusalsNameGrantWhatIsMissing(String name, String command) throws Exception {
+        admin.run("user create --no-password -- " + name);
+        admin.run("user config --for raftlog --to refused.properties -- " + name);
+        var user = new Operator(folder, Map.of("RAFTLOG_PROFILE", "refused.properties"), "record\n");
+        List<String> remedies = new ArrayList<>();
+
+        for (TestStdio run = user.stdio(); run.run(command.split(" ")) != 0; run = user.stdio()) {
+            String remedy = remedyIn(run.stderr());
+            assertThat(remedies).as(run.stderr()).doesNotContain(remedy);
+            remedies.add(remedy);
+            // A request for a producer id names no topic, so its remedy leaves the name to the admin.
+            admin.run(ShellWords.argumentsOf(remedy.replace("topic NAME", "topic orders")));
+        }
+
+        assertThat(remedies).isNotEmpty();
+    }
+
+    @Test
+    void explainNamesTheDecidingRuleAndTheCommandThatRemovesIt() throws Exception {
+        admin.run("acl add eve read topic pay*");
+        admin.run("acl add eve read topic payroll --deny --host 10.0.0.1");
+        String question = "acl explain eve read topic payroll --host 10.0.0.1";
+
+        String denied = admin.run(question);
+        admin.run(ShellWords.argumentsOf(remedyIn(denied)));
+
+        assertThat(denied).startsWith("denied").contains("deny eve read topic payroll from 10.0.0.1");
+        assertThat(admin.run(question)).startsWith("allowed").contains("allow eve read topic pay*");
+        assertThat(admin.run("acl add eve read topic pay*")).contains("exists already");
+        assertThat(admin.fails(NOT_FOUND, "acl remove eve read topic pay")).contains("raftlog acl list eve");
+    }
+
+    @Test
+    void settingOneRateOfAQuotaKeepsTheOther() throws IOException {
+        admin.run("quota set * --client-id batch --produce 1000");
+        admin.run("quota set * --client-id batch --consume 2000");
+
+        assertThat(admin.json("quota remove * --client-id batch").get("quota"))
+                .hasToString("{\"user\":\"*\",\"clientId\":\"batch\",\"produce\":1000,\"consume\":2000}");
+        admin.fails(NOT_FOUND, "quota remove * --client-id batch");
+    }
+
+    @Test
+    void theOptionsChooseTheLoginAndNeverFallBackToTheAdmin() throws IOException {
+        admin.run("user create opt --password-from password");
+        admin.run("user certificate opt");
+        Files.writeString(folder.resolve("guess"), "a.guess");
+
+        assertThat(admin.run("whoami")).contains("superuser", "cluster: test · enforce");
+        assertThat(admin.run("security status")).contains("enforce");
+        assertThat(admin.run("whoami --user opt --password-file password")).startsWith("opt   TLS");
+        assertThat(admin.run("whoami --tls-certificate opt.pem")).startsWith("opt   TLS");
+        assertOnlyTheOwnerReads("opt.pem");
+        admin.fails(DENIED, "whoami --user opt --password-file guess");
+        admin.fails(DENIED, "whoami --token-file guess");
+        assertThat(admin.fails(NOT_FOUND, "whoami --token-file absent")).contains("there is no file");
+        assertThat(admin.fails(USAGE, "whoami --user opt")).contains("--password-file");
+        assertThat(admin.fails(USAGE, "whoami --password-file password")).contains("needs --user");
+    }
+
+    @Test
+    void aCommandWithoutALoginIsToldItsOptions() {
+        var stranger = new Operator(folder, Map.of("RAFTLOG_BOOTSTRAP", address(nodes)), "");
+
+        assertThat(stranger.fails(DENIED, "topic list"))
+                .startsWith(ErrorCode.TLS_REQUIRED.label())
+                .contains("--tls-ca");
+        assertThat(stranger.fails(DENIED, "topic list --tls-ca ca.pem"))
+                .startsWith(ErrorCode.UNAUTHENTICATED.label())
+                .contains("--user");
+        assertThat(stranger.fails(DENIED, "topic list --tls"))
+                .startsWith(ErrorCode.TLS_HANDSHAKE_FAILED.label())
+                .contains("--tls-ca");
+    }
+
+    @Test
+    @LongRunning("a dozen commands, each with its own TLS connection")
+    void aProfileIsSavedOnlyIfItsLoginWorksAndThenNeedsNoOption() throws IOException {
+        admin.run("user create pro --password-from password");
+        var laptop = new Operator(folder, Map.of("HOME", folder.resolve("home").toString()), "");
+        String add = "profile add prod --tls-ca ca.pem --user pro -b " + address(nodes) + " --password-file ";
+
+        laptop.withInput("a guess").fails(DENIED, add + "-");
+        assertThat(laptop.json("profile list")).isEmpty();
+        laptop.run(add + "password");
+        laptop.fails(USAGE, "whoami");
+        laptop.run("profile use prod");
+        assertThat(laptop.run("whoami")).startsWith("pro ");
+
+        admin.run("user config pro --for raftlog --to pro.properties");
+        assertOnlyTheOwnerReads("pro.properties");
+        laptop.run("profile add issued --profile pro.properties");
+        assertThat(laptop.run("whoami --profile issued")).startsWith("pro ");
+        assertThat(laptop.run("profile list"))
+                .containsPattern("issued .* certificate")
+                .containsPattern("prod +yes +test +password of pro")
+                .doesNotContain("battery");
+
+        laptop.run("profile remove prod");
+        laptop.fails(NOT_FOUND, "whoami --profile prod");
+    }
+
+    /** Spring Boot hands the settings under {@code spring.kafka.properties} to Kafka's client as they are. */
+    @ParameterizedTest
+    @CsvSource({"java, --password-from=password", "spring, --valid=1h"})
+    void kafkasClientWritesWithThePrintedSettings(String client, String login) throws Exception {
+        admin.run("user create " + client + " --password-from password --writes orders");
+        String printed = admin.run("user config " + client + " --for " + client + " " + login);
+        var settings = new Properties();
+        settings.load(new StringReader(printed.replace("spring.kafka.bootstrap-servers", "bootstrap.servers")
+                .replace("spring.kafka.properties.", "")));
+
+        assertThat(settings.getProperty("ssl.truststore.certificates"))
+                .as("the CA without its key")
+                .isEqualToIgnoringWhitespace(nodes.authority.certificatesPem());
+        try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+            assertThat(producer.send(new ProducerRecord<>("orders", client))
+                            .get()
+                            .offset())
+                    .isPositive();
+        }
+    }
+
+    @Test
+    void aRestoredClusterHasTheSamePasswordsRulesAndQuotas(@TempDir Path second) throws Exception {
+        admin.run("user create saved --password-from password --reads ord*");
+        admin.run("acl add saved read topic ordinals --deny --host 10.0.0.1");
+        admin.run("quota set saved --consume 5MB");
+        admin.run("quota set --client-id * --produce 7MB");
+        assertThat(user("saved", PASSWORD).fails(DENIED, "backup --to denied")).contains("raftlog acl add saved");
+        admin.run("backup --to backups");
+        String restore = "restore " + folder.resolve("backups");
+
+        try (var others = new SecuredNodes(second)) {
+            others.start(1, id -> Map.of());
+            Operator otherAdmin = adminOf(others, second);
+            List<String> empty = access(otherAdmin);
+            assertThat(otherAdmin.run(restore)).containsPattern("users: .*saved");
+            assertThat(access(otherAdmin)).isEqualTo(empty);
+
+            otherAdmin.run(restore + " --apply");
+
+            assertThat(access(otherAdmin)).isEqualTo(access(admin));
+            Operator saved = otherAdmin.with("RAFTLOG_USER", "saved").with("RAFTLOG_PASSWORD", PASSWORD);
+            assertThat(saved.run("consume orders -n 1")).isEqualTo("first\n");
+            saved.fails(DENIED, "user list");
+
+            otherAdmin.run("user password saved");
+            otherAdmin.run(restore + " --apply --continue");
+            assertThat(saved.fails(DENIED, "whoami"))
+                    .as("a restore brings no replaced password back")
+                    .startsWith(ErrorCode.AUTHENTICATION_FAILED.label());
+        }
+    }
+
+    private static List<String> access(Operator operator) {
+        return Stream.of("user", "acl", "quota")
+                .map(kind -> operator.run(kind + " list -o json"))
+                .toList();
+    }
+
+    private static String remedyIn(String text) {
+        Matcher remedy = REMEDY.matcher(text);
+        assertThat(remedy.find()).as(text).isTrue();
+        return remedy.group();
+    }
+
+    private void assertOnlyTheOwnerReads(String file) throws IOException {
+        assertThat(Files.getPosixFilePermissions(folder.resolve(file)))
+                .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    }
+
+    private static Operator adminOf(SecuredNodes cluster, Path directory) {
+        return new Operator(
+                directory, Map.of("RAFTLOG_BOOTSTRAP", address(cluster), "RAFTLOG_SECURITY_FILE", "cluster.pem"), "");
+    }
+
+    private Operator user(String name, String password) {
+        return new Operator(folder, Map.of("RAFTLOG_BOOTSTRAP", address(nodes), "RAFTLOG_CA_FILE", "ca.pem"), "")
+                .with("RAFTLOG_USER", name)
+                .with("RAFTLOG_PASSWORD", password);
+    }
+
+    private static String address(SecuredNodes cluster) {
+        return cluster.address("default", 1).toString();
+    }
+
+    /** Somebody who runs commands. A command is split at its spaces. */
+    private record Operator(Path directory, Map<String, String> environment, String input) {
+        Operator with(String variable, String value) {
+            Map<String, String> more = new HashMap<>(environment);
+            more.put(variable, value);
+            return new Operator(directory, more, input);
+        }
+
+        Operator withInput(String text) {
+            return new Operator(directory, environment, text);
+        }
+
+        TestStdio stdio() {
+            return TestStdio.create(directory, environment, input);
+        }
+
+        String run(String command) {
+            return run(List.of(command.split(" ")));
+        }
+
+        String run(List<String> arguments) {
+            TestStdio run = stdio();
+            int exitCode = run.run(arguments.toArray(String[]::new));
+            assertThat(exitCode).as("%s: %s", arguments, run.stderr()).isZero();
+            return run.stdout();
+        }
+
+        JsonNode json(String command) throws IOException {
+            return new ObjectMapper().readTree(run(command + " -o json"));
+        }
+
+        /** Returns standard error. */
+        String fails(ExitCode expected, String command) {
+            TestStdio run = stdio();
+            int exitCode = run.run(command.split(" "));
+            assertThat(exitCode)
+                    .as("%s: %s%s", command, run.stdout(), run.stderr())
+                    .isEqualTo(expected.number());
+            return run.stderr();
+        }
+    }
+}

@@ -1,0 +1,24 @@
+package io.raftlog.tools.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+
+/** Splits a printed command as the shell of a user who pastes it does. */
+public final class ShellWords {
+    private ShellWords() {}
+
+    /** Returns the arguments that {@code raftlog} gets from a command line that begins with it. */
+    public static List<String> argumentsOf(String command) throws IOException, InterruptedException {
+        Process shell = new ProcessBuilder("bash").redirectErrorStream(true).start();
+        try (OutputStream script = shell.getOutputStream()) {
+            script.write(("raftlog() { printf '%s\\0' \"$@\"; }\n" + command + "\n").getBytes(UTF_8));
+        }
+        String printed = new String(shell.getInputStream().readAllBytes(), UTF_8);
+        assertThat(shell.waitFor()).as("%s printed %s", command, printed).isZero();
+        return List.of(printed.split("\0"));
+    }
+}
