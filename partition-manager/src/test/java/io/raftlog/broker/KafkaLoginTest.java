@@ -246,6 +246,23 @@ class KafkaLoginTest {
     }
 
     @Test
+    void deletingAUserEndsATokenSessionThatIsOlderThanTheUser() throws Exception {
+        try (RawKafkaClient client = port.connect()) {
+            assertThat(bearer(client, issuer.signed("late", Duration.ofHours(1)))
+                            .errorCode())
+                    .isZero();
+            port.createUser("late");
+            assertThat(describeTopic(client)).isEqualTo(Errors.NONE);
+
+            cluster.client(1)
+                    .security()
+                    .deleteUser(DeleteUserRequest.newBuilder().setName("late").build());
+
+            assertThat(client.isClosed()).isTrue();
+        }
+    }
+
+    @Test
     void aNewPasswordEndsTheOldOneAtOnceAndSessionsOnlyOnRequest() throws Exception {
         port.createUser("changer");
         var alter = AlterUserRequest.newBuilder()

@@ -123,7 +123,7 @@ public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> ex
             String missing = key.isPresent() ? certificateKey : keyKey;
             throw broken(
                     place(settings, set) + set + " is set, but " + missing + " is not",
-                    "set both; they may name the same file");
+                    "set " + missing + " too; both may name the same file");
         }
         return certificate.map(file -> new TlsFiles.Pair(file, key.orElseThrow()));
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A check needs one of its address's permits. A success returns the permit at once. A failure keeps it until it is
  * answered, and the failures of an address are answered one per {@link #FAILURE_INTERVAL}. Delaying the answer alone
  * would limit nothing, because a guesser can take silence for a failure and disconnect. Logins that wait for a permit
- * take turns by user, so a guesser does not lock out its neighbours behind a NAT.
+ * take turns by user, so guessing one user's password does not lock out the other users behind a NAT.
  *
  * <p>Thread-safe.
  */

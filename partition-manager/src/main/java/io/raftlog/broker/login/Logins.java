@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -337,17 +338,26 @@ public final class Logins implements AutoCloseable {
     }
 
     private Session open(Caller caller, Optional<Long> sessionEpoch, Optional<Instant> expiry) {
-        var session = new Session(caller, expiry, () -> whyInvalid(caller, sessionEpoch, expiry), sessions::remove);
+        // A token or certificate needs no stored user. If one is created later, its deletion must end the session too.
+        var epoch = new AtomicReference<>(sessionEpoch);
+        Supplier<Optional<String>> whyInvalid =
+                () -> whyInvalid(caller, epoch.updateAndGet(known -> known.or(() -> sessionEpochOf(caller))), expiry);
+        var session = new Session(caller, expiry, whyInvalid, sessions::remove);
         sessions.add(session);
         return session;
+    }
+
+    private Optional<Long> sessionEpochOf(Caller caller) {
+        return caller.superuser()
+                ? Optional.empty()
+                : access.get().user(caller.user()).map(User::sessionEpoch);
     }
 
     private Optional<String> whyInvalid(Caller caller, Optional<Long> sessionEpoch, Optional<Instant> expiry) {
         if (expiry.isPresent() && !clock.instant().isBefore(expiry.get())) {
             return Optional.of("its token or certificate has expired");
         }
-        if (sessionEpoch.isPresent()
-                && !access.get().user(caller.user()).map(User::sessionEpoch).equals(sessionEpoch)) {
+        if (sessionEpoch.isPresent() && !sessionEpochOf(caller).equals(sessionEpoch)) {
             return Optional.of("its user was deleted or disconnected");
         }
         return requiresTls() && (caller.isAnonymous() || !caller.encrypted())
