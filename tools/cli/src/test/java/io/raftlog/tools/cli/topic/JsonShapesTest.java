@@ -43,7 +43,7 @@ class JsonShapesTest {
                     new Topic.Partition(0, OptionalInt.of(2), 5, List.of(2, 1, 3)),
                     new Topic.Partition(1, OptionalInt.empty(), 0, List.of(3, 2, 1))),
             Map.of(),
-            Map.of("max.message.bytes", "1048576"),
+            Map.of("segment.bytes", "1048576"),
             Optional.of(Instant.parse("2026-12-21T22:57:39.125Z")));
     private static final ReplicaStatus LEADER = new ReplicaStatus(
             new PartitionId(ID, 0),
@@ -119,7 +119,7 @@ class JsonShapesTest {
                         "{\"name\":\"orders\",\"id\":\"00000000-0000-4000-8000-000000000000\",\"replicationFactor\":3,"
                                 + "\"partitions\":[{\"partition\":0,\"leader\":2,\"leaderEpoch\":5,\"replicas\":[2,1,3]},"
                                 + "{\"partition\":1,\"leader\":null,\"leaderEpoch\":0,\"replicas\":[3,2,1]}],"
-                                + "\"configs\":{},\"effectiveConfigs\":{\"max.message.bytes\":\"1048576\"},"
+                                + "\"configs\":{},\"effectiveConfigs\":{\"segment.bytes\":\"1048576\"},"
                                 + "\"createdAt\":\"2026-12-21T22:57:39.125Z\"}");
     }
 
@@ -130,7 +130,7 @@ class JsonShapesTest {
         assertThat(Json.line(view))
                 .isEqualTo(
                         "{\"name\":\"orders\",\"id\":\"00000000-0000-4000-8000-000000000000\",\"replicationFactor\":3,"
-                                + "\"configs\":{},\"effectiveConfigs\":{\"max.message.bytes\":\"1048576\"},"
+                                + "\"configs\":{},\"effectiveConfigs\":{\"segment.bytes\":\"1048576\"},"
                                 + "\"createdAt\":\"2026-12-21T22:57:39.125Z\",\"acknowledgedOn\":2,\"records\":null,\"sizeBytes\":null,\"partitions\":["
                                 + "{\"partition\":0,\"leader\":2,\"leaderEpoch\":5,\"replicas\":[2,1,3],\"firstOffset\":10,"
                                 + "\"nextOffset\":110,\"sizeBytes\":69000000,\"followers\":["
