@@ -192,7 +192,9 @@ final class CallLimits {
                     }
                 });
             }
+            int size = ((ByteBuf) bytes).readableBytes();
             context.fireChannelRead(bytes);
+            login.onRead(size);
         }
 
         @Override

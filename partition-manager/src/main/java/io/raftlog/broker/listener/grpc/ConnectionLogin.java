@@ -55,6 +55,7 @@ final class ConnectionLogin {
     }
 
     private static final int MAX_CALLS_WITHOUT_SESSION = 32;
+    private static final int MAX_BYTES_BEFORE_LOGIN = 64 << 10;
     private static final int MAX_PARKED_CALLS = 256;
     /** A client that renews its token has two at a time. A proxy may have more. */
     private static final int MAX_LOGINS = 16;
@@ -75,6 +76,8 @@ final class ConnectionLogin {
     private final Map<Integer, Call> calls = new HashMap<>();
     private Transport transport = new Transport.Plain();
     private Future<?> timeout = CompletableFuture.completedFuture(null);
+    private boolean hadSession;
+    private long bytesBeforeLogin;
 
     /** The check of one header value. Its outcome is null until the check has finished. */
     private static final class Login {
@@ -117,6 +120,21 @@ final class ConnectionLogin {
     /** Returns a listener that passes a call's frames on once its login has been checked. */
     Http2FrameListener before(Http2FrameListener next, Http2ConnectionHandler http2) {
         return new Frames(next, http2);
+    }
+
+    /**
+     * Counts bytes whose frames have been handled. A caller that sends much and has never logged in is no longer read.
+     * Its connection is closed only after a delay, because an early close could discard the refusal on its way.
+     */
+    void onRead(int bytes) {
+        if (hadSession || !checks.isRequired()) {
+            return;
+        }
+        bytesBeforeLogin += bytes;
+        if (bytesBeforeLogin > MAX_BYTES_BEFORE_LOGIN && logins.stream().allMatch(login -> login.outcome != null)) {
+            connection.awaitLogin(true);
+            closeWithoutSessionAfter(GRACE);
+        }
     }
 
     void onStreamClosed(int stream) {
@@ -303,6 +321,7 @@ final class ConnectionLogin {
         private void checked(
                 ChannelHandlerContext context, Login login, @Nullable Session session, @Nullable Throwable failure) {
             login.session = session;
+            hadSession |= session != null;
             login.outcome = session != null
                     ? CallLogin.admitted(session.caller())
                     : CallLogin.refused(GrpcEndpoints.error("the login", Objects.requireNonNull(failure)));

@@ -31,10 +31,12 @@ import io.raftlog.tier.Slow;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -46,6 +48,7 @@ import java.security.KeyStore;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -399,6 +402,27 @@ class SecuredClientPortsTest {
             for (Socket socket : stalled) {
                 socket.close();
             }
+        }
+    }
+
+    @Test
+    void aFloodBeforeLoginIsNotRead() throws Exception {
+        NodeAddress port = nodes.address("default", 1);
+        byte[] emptySettings = {0, 0, 0, 4, 0, 0, 0, 0, 0};
+        // HTTP/2 ignores frames of unknown types (RFC 9113, section 5.5). This one has 16 KiB.
+        byte[] ignoredFrame = Arrays.copyOf(new byte[] {0, 0x40, 0, 0x7f}, 9 + (16 << 10));
+
+        try (var socket = new Socket(port.host(), port.port())) {
+            OutputStream out = socket.getOutputStream();
+            out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            out.write(emptySettings);
+
+            assertThat(catchThrowable(() -> {
+                        for (int i = 0; i < 4_096; i++) {
+                            out.write(ignoredFrame);
+                        }
+                    }))
+                    .isInstanceOf(SocketException.class);
         }
     }
 
