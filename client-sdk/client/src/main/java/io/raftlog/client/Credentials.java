@@ -69,6 +69,11 @@ public sealed interface Credentials {
 
     /** See {@link Credentials#token}. */
     record Token(Supplier<String> tokens) implements Credentials {
+        /** Whether a text has the syntax of a bearer token (RFC 6750). */
+        public static boolean isWellFormed(String text) {
+            return text.matches("[A-Za-z0-9._~+/-]+=*");
+        }
+
         @Override
         public String toString() {
             return "Token";

@@ -175,7 +175,12 @@ public record Profile(Map<Key, String> settings) {
 
     private static String token(Path file) {
         try {
-            return Files.readString(file).strip();
+            String token = new String(Files.readAllBytes(file), US_ASCII).strip();
+            if (!Credentials.Token.isWellFormed(token)) {
+                throw new IllegalArgumentException(
+                        file + " must contain only the token, without JSON, quotes or the word Bearer");
+            }
+            return token;
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read the token in " + file, e);
         }

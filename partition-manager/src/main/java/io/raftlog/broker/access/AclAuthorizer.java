@@ -193,6 +193,9 @@ public final class AclAuthorizer implements Authorizer {
             Action unnamed = Action.of(action.operation(), ResourceType.TOPIC, AclTexts.PLACEHOLDER);
             remedy = AclTexts.remedy(caller.principal(), unnamed, Optional.empty());
         }
+        String placeholder = rule.isEmpty() && (hidesName || action.scope() == Action.Scope.ANY)
+                ? ", with the topic's name for " + AclTexts.PLACEHOLDER
+                : "";
         if (rule.isPresent() && (hidesName || action.scope() == Action.Scope.ALL)) {
             // The ACL would reveal a name that the caller may not see.
             remedy = "raftlog acl list";
@@ -202,7 +205,8 @@ public final class AclAuthorizer implements Authorizer {
                 Names.printable(caller.principal()) + " lacks the permission " + AclTexts.word(action.operation())
                         + " on " + resource + (rule.isPresent() ? ": an ACL denies it" : ": no ACL allows it"),
                 remedy.startsWith("raftlog ")
-                        ? (caller.isAnonymous() ? "log in, or ask" : "ask") + " an admin to run: " + remedy
+                        ? (caller.isAnonymous() ? "log in, or ask" : "ask") + " an admin to run" + placeholder + ": "
+                                + remedy
                         : remedy);
     }
 

@@ -108,6 +108,9 @@ class AclAuthorizerTest {
                         "User:shop lacks the permission write on topic \"orders\": no ACL allows it",
                         "ask an admin to run: raftlog acl add shop write topic orders"));
         assertThat(refusal(READ.topic("payroll")).hint()).endsWith("raftlog acl remove shop read topic 'pay*' --deny");
+        assertThat(refusal(WRITE.anyTopic()).hint())
+                .isEqualTo(
+                        "ask an admin to run, with the topic's name for NAME: raftlog acl add shop write topic NAME");
     }
 
     /** An admin may run the command without a look, so a name must not make it grant more. */

@@ -1,5 +1,6 @@
 package io.raftlog.client.routing;
 
+import io.raftlog.client.Credentials;
 import io.raftlog.common.DaemonThreads;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -26,9 +27,6 @@ final class AccessTokens {
     private static final Logger LOG = LoggerFactory.getLogger(AccessTokens.class);
 
     private static final Pattern EXPIRY = Pattern.compile("\"exp\"\\s*:\\s*([0-9]{1,12})");
-    /** The syntax of a bearer token (RFC 6750). */
-    private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9._~+/-]+=*");
-
     /** The lifetime that is assumed if a token does not name its expiry. */
     private static final Duration DEFAULT_LIFETIME = Duration.ofMinutes(1);
 
@@ -75,7 +73,7 @@ final class AccessTokens {
     private String renew() {
         try {
             String supplied = supplier.get().strip();
-            if (!TOKEN.matcher(supplied).matches()) {
+            if (!Credentials.Token.isWellFormed(supplied)) {
                 throw new IllegalArgumentException("the supplied text is not a bearer token");
             }
             return adopt(supplied, expiryOf(supplied).orElse(clock.instant().plus(DEFAULT_LIFETIME)));

@@ -102,7 +102,12 @@ final class MetadataRequests {
                     if (request.allowAutoTopicCreation() && creation.createsMissing()) {
                         allowed.removeIf(name ->
                                 image.topic(name).isEmpty() && deny(name, access.check(CREATE.topic(name)), denied));
-                        creation.createMissing(access.caller(), allowed);
+                        // A topic that exists in this image was not authorized, and may have been deleted since.
+                        creation.createMissing(
+                                access.caller(),
+                                allowed.stream()
+                                        .filter(name -> image.topic(name).isEmpty())
+                                        .toList());
                     }
                     return creation.awaitCreations(allowed);
                 })

@@ -13,6 +13,7 @@ import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import java.net.InetAddress;
 import java.time.InstantSource;
@@ -133,6 +134,22 @@ class KafkaPermissionsTest {
 
         assertThat(apis.handle(List.of(request(body))).get(0)).isCompleted();
         assertThat(node.proposed).containsOnly(Commands.barrier());
+    }
+
+    @Test
+    void aTopicThatIsDeletedDuringAMetadataRequestIsNotCreatedWithoutThePermission() throws NodeStartException {
+        Command deletion = Commands.deleteTopic(node.topic("orders", 1).id());
+        KafkaApis apis = apis((caller, permission) -> {
+            if (permission.equals(Permission.Operation.CREATE.topic("own"))) {
+                assertThat(node.propose(deletion)).isCompleted();
+            }
+            return !permission.equals(Permission.Operation.CREATE.topic("orders"));
+        });
+        var body = new MetadataRequest.Builder(List.of("orders", "own"), /* allowAutoTopicCreation= */ true).build();
+
+        apis.handle(List.of(request(body)));
+
+        assertThat(node.images.latest().topics()).containsOnlyKeys("own");
     }
 
     private KafkaApis apis(Authorizer authorizer) throws NodeStartException {

@@ -278,7 +278,7 @@ public final class Restore {
 
     /**
      * Restores users, ACLs and quotas, creates the topics, writes their records, and restores the groups' offsets and
-     * settings. The ACLs come first, so that no record is ever readable without them. Throws at the end if anything was
+     * settings. The ACLs come first, so that they apply from the first record on. Throws at the end if anything was
      * refused, here or in {@link #plan}.
      *
      * @param onWritten called by several threads with the number of bytes of each append

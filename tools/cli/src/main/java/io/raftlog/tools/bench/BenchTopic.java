@@ -8,6 +8,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletionException;
 
 /** Finds or creates the topic of a benchmark. */
 public final class BenchTopic {
@@ -22,7 +23,8 @@ public final class BenchTopic {
     public static Topic ensure(Admin admin, String name, OptionalInt partitions, int replicas) {
         Optional<Topic> found = admin.listTopics().join().stream()
                 .filter(topic -> topic.name().equals(name))
-                .findFirst();
+                .findFirst()
+                .or(() -> partitions.isEmpty() ? describe(admin, name) : Optional.empty());
         if (found.isPresent()) {
             requirePartitions(found.get(), partitions);
             return found.get();
@@ -36,6 +38,18 @@ public final class BenchTopic {
         return admin.createTopic(
                         NewTopic.of(name).withPartitions(partitions.getAsInt()).withReplicationFactor(replicas))
                 .join();
+    }
+
+    /** The list of topics also lacks those that the caller may not describe. A request by name is refused for them. */
+    private static Optional<Topic> describe(Admin admin, String name) {
+        try {
+            return Optional.of(admin.describeTopic(name).join().topic());
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof RefusedException refused && refused.code() == ErrorCode.UNKNOWN_TOPIC) {
+                return Optional.empty();
+            }
+            throw e;
+        }
     }
 
     private static void requirePartitions(Topic topic, OptionalInt expected) {

@@ -180,6 +180,9 @@ class SecurityCommandsTest {
         assertOnlyTheOwnerReads("opt.pem");
         admin.fails(DENIED, "whoami --user opt --password-file guess");
         admin.fails(DENIED, "whoami --token-file guess");
+        assertThat(admin.fails(USAGE, "whoami --token-file password"))
+                .contains("must contain only the token")
+                .doesNotContain("battery");
         assertThat(admin.fails(NOT_FOUND, "whoami --token-file absent")).contains("there is no file");
         assertThat(admin.fails(USAGE, "whoami --user opt")).contains("--password-file");
         assertThat(admin.fails(USAGE, "whoami --password-file password")).contains("needs --user");
@@ -278,6 +281,25 @@ class SecurityCommandsTest {
                     .as("a restore brings no replaced password back")
                     .startsWith(ErrorCode.AUTHENTICATION_FAILED.label());
         }
+    }
+
+    @Test
+    @LongRunning("three backups, each with its own TLS connection")
+    void aCommandNeverTakesAHiddenTopicForAMissingOne() {
+        admin.run("user create blind --password-from password");
+        Operator blind = user("blind", PASSWORD);
+        String backup = "backup --without-users --to partial";
+
+        assertThat(blind.fails(DENIED, "bench consume orders")).contains("describe topic orders");
+        assertThat(blind.fails(ExitCode.OK, backup)).contains("only the topics, groups and settings");
+
+        admin.run("acl add blind describe cluster");
+        assertThat(blind.fails(ExitCode.OK, backup))
+                .contains("blind describe topic '*'", "blind describe group '*'", "blind describe-configs group '*'");
+
+        Stream.of("read topic *", "describe-configs topic *", "describe group *", "describe-configs group *")
+                .forEach(rule -> admin.run("acl add blind " + rule));
+        assertThat(blind.fails(ExitCode.OK, backup)).doesNotContain("this user");
     }
 
     private static List<String> access(Operator operator) {

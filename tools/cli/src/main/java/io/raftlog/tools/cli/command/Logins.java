@@ -87,7 +87,7 @@ public final class Logins {
         String securityFile = settings.remove(Profile.Key.SECURITY_FILE);
         ClientConfig config = new Profile(settings).clientConfig();
         if (config.credentials() instanceof Credentials.Token token) {
-            // The client would retry an unreadable file until the timeout.
+            // The client would retry an unreadable or malformed file until the timeout.
             var unused = token.tokens().get();
         }
         if (securityFile == null || (hasLogin(profile) && settings.containsKey(Profile.Key.TLS_CA))) {
