@@ -126,7 +126,7 @@ class NodeSecurityTest {
 
     @Test
     void incompleteSettingsAreRefused() {
-        assertRefused(() -> load("tls.certificate=a"), ErrorCode.CONFIG_BROKEN, "set both");
+        assertRefused(() -> load("tls.certificate=a"), ErrorCode.CONFIG_BROKEN, "set tls.key too");
         assertRefused(() -> load("tls.key=-----BEGIN PRIVATE KEY-----"), ErrorCode.CONFIG_BROKEN, "to a file");
         assertRefused(() -> load("tls.certificate=a", "tls.key=a"), ErrorCode.CONFIG_BROKEN, "security.file");
         assertRefused(() -> load("raft.tls.certificate=a", "raft.tls.key=a"), ErrorCode.CONFIG_BROKEN, "raft.tls.ca");

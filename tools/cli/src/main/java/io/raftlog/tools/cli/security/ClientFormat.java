@@ -39,9 +39,7 @@ enum ClientFormat {
         Map<Path, String> others = new LinkedHashMap<>();
         String body = switch (this) {
             case JAVA -> properties("", Map.of("bootstrap.servers", joined)) + properties("", login.settings());
-            case SPRING ->
-                properties("spring.kafka.", Map.of("bootstrap-servers", joined))
-                        + properties("spring.kafka.properties.", login.settings());
+            case SPRING -> spring(joined, login);
             case LIBRDKAFKA ->
                 librdkafka(joined, login, directory.resolve(UserCertificate.fileName(clusterId)), others);
             case PYTHON -> python(servers, login);
@@ -120,6 +118,14 @@ enum ClientFormat {
                     "librdkafka's files cannot hold a control character, or a space at either end of a value");
         }
         return String.join("\n", lines) + "\n";
+    }
+
+    private static String spring(String servers, ClientLogin login) {
+        if (login.settings().values().stream().anyMatch(value -> value.contains("${"))) {
+            throw CommandFailure.failed("Spring would read \"${\" in the name or the password as a placeholder");
+        }
+        return properties("spring.kafka.", Map.of("bootstrap-servers", servers))
+                + properties("spring.kafka.properties.", login.settings());
     }
 
     private static String python(List<String> servers, ClientLogin login) {

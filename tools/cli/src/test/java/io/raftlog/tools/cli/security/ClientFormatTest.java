@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Properties;
 import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.security.JaasContext;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -63,6 +64,13 @@ class ClientFormatTest {
         assertThatThrownBy(() -> print(ClientFormat.LIBRDKAFKA, "shop", password))
                 .hasMessageStartingWith("librdkafka's files cannot hold")
                 .hasMessageNotContaining(password);
+    }
+
+    @Test
+    void aPasswordThatSpringWouldMisreadIsRefused() {
+        assertThatThrownBy(() -> print(ClientFormat.SPRING, "shop", "a${b:c}"))
+                .hasMessageStartingWith("Spring would read")
+                .hasMessageNotContaining("b:c");
     }
 
     @ParameterizedTest
