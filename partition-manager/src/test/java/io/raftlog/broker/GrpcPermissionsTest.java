@@ -396,8 +396,13 @@ class GrpcPermissionsTest {
                 .getTransactionsList().stream()
                         .filter(listed -> listed.getState() == ListedTransaction.State.OPEN)
                         .map(listed -> (Message) listed.getTransaction());
+        // These requests wait for a metadata barrier, which is rate-limited. Concurrent requests share one.
+        var stored = Stream.of("ListGroupConfigs", "ListUsers", "ListAcls", "ListQuotas")
+                .map(method ->
+                        CompletableFuture.supplyAsync(() -> asAdmin(method, ""), task -> new Thread(task).start()))
+                .toList();
         return Stream.concat(
-                        transactions,
+                        Stream.concat(transactions, stored.stream().map(CompletableFuture::join)),
                         Stream.of(
                                 metadata.build(),
                                 groups.build(),
@@ -405,11 +410,7 @@ class GrpcPermissionsTest {
                                 asAdmin(
                                         "ListOffsets",
                                         "partitions {partition {topic_id: $orders} high_watermark: true}"),
-                                asAdmin("FetchOffsets", "group_id: 'idle'"),
-                                asAdmin("ListGroupConfigs", ""),
-                                asAdmin("ListUsers", ""),
-                                asAdmin("ListAcls", ""),
-                                asAdmin("ListQuotas", "")))
+                                asAdmin("FetchOffsets", "group_id: 'idle'")))
                 .toList();
     }
 
