@@ -11,6 +11,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.raftlog.common.Futures;
 import io.raftlog.protocol.Names;
 import java.nio.channels.ClosedChannelException;
+import java.security.cert.CertificateExpiredException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Arrays;
@@ -123,9 +124,12 @@ final class TlsDetector extends ChannelDuplexHandler {
     /** Sanitizes the cause, because it may quote a certificate or bytes that the client has sent. */
     private static String describe(Throwable failure) {
         Throwable cause = Futures.rootCause(failure);
-        return failure instanceof ClosedChannelException
-                ? "the connection was closed during the handshake"
-                : Names.printable(cause.getMessage() == null ? cause.toString() : cause.getMessage());
+        if (failure instanceof ClosedChannelException) {
+            return "the connection was closed during the handshake";
+        }
+        String message = Names.printable(cause.getMessage() == null ? cause.toString() : cause.getMessage());
+        // The JDK's message about an expired certificate is only a date.
+        return cause instanceof CertificateExpiredException ? "its certificate has expired (" + message + ")" : message;
     }
 
     private void open(ChannelHandlerContext context, Transport transport) {

@@ -123,6 +123,7 @@ class SecurityCommandsTest {
             o'hara    | consume orders -n 1 --group=-$(x)*
             User:ann  | topic create own -p 1
             -auditor  | user list
+            watcher   | cluster health
             limiter   | quota set somebody --produce 1MB
             """)
     void theCommandsThatRefusalsNameGrantWhatIsMissing(String name, String command) throws Exception {

@@ -1,8 +1,10 @@
 package io.raftlog.tools.cli.cluster;
 
+import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.client.error.RaftlogException;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.ExitCode;
 import java.time.Duration;
@@ -22,11 +24,31 @@ import picocli.CommandLine.Option;
             ClusterRecover.class
         })
 public final class ClusterCommand {
+    /**
+     * Describes the cluster, or throws if the caller lacks the permission to see the nodes' status. The description
+     * alone would show these nodes as unreachable.
+     */
+    static ClusterDescription describeCluster(Subcommand command) throws ExecutionException, InterruptedException {
+        ClusterDescription cluster = command.await(command.admin().describeCluster());
+        List<ClusterDescription.Node> nodes = cluster.nodes();
+        if (!nodes.isEmpty() && nodes.stream().noneMatch(ClusterDescription.Node::reachable)) {
+            try {
+                command.await(command.admin().nodeStatus(nodes.get(0).nodeId()));
+            } catch (ExecutionException e) {
+                // The description already has the reason of any other failure.
+                if (e.getCause() instanceof RaftlogException failure && failure.code() == ErrorCode.NOT_AUTHORIZED) {
+                    throw e;
+                }
+            }
+        }
+        return cluster;
+    }
+
     @Command(name = "info", description = "Show the cluster's nodes and their status.")
     static final class Info extends Subcommand {
         @Override
         protected ExitCode run() throws Exception {
-            output().print(ClusterView.of(await(admin().describeCluster())), ClusterView::lines);
+            output().print(ClusterView.of(describeCluster(this)), ClusterView::lines);
             return ExitCode.OK;
         }
     }
@@ -60,7 +82,7 @@ public final class ClusterCommand {
             while (true) {
                 boolean last = System.nanoTime() >= deadline;
                 try {
-                    HealthView health = HealthView.of(await(admin().describeCluster()), await(admin().listTopics()));
+                    HealthView health = HealthView.of(describeCluster(this), await(admin().listTopics()));
                     if (health.healthy() || last) {
                         return health;
                     }

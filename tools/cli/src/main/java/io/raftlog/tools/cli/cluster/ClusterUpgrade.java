@@ -102,7 +102,7 @@ final class ClusterUpgrade extends ChangingSubcommand {
         if (apply) {
             await(admin().raiseLevel());
         }
-        output().print(UpgradeView.of(await(admin().describeCluster())), UpgradeView::lines);
+        output().print(UpgradeView.of(ClusterCommand.describeCluster(this)), UpgradeView::lines);
         return ExitCode.OK;
     }
 }

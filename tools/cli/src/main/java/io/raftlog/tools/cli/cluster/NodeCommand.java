@@ -78,7 +78,7 @@ public final class NodeCommand {
         @Override
         protected ExitCode run() throws Exception {
             PlacementDescription placement = await(admin().placement().describe());
-            Map<Integer, String> versions = await(admin().describeCluster()).nodes().stream()
+            Map<Integer, String> versions = ClusterCommand.describeCluster(this).nodes().stream()
                     .flatMap(node -> node.status().stream())
                     .collect(Collectors.toMap(NodeStatus::nodeId, NodeStatus::version));
             output().print(
