@@ -118,6 +118,10 @@ record Difference(String field, String kafka, String raftlog) {
         if (fields.containsKey("entity")) {
             return print(fields.get("entity"));
         }
+        // ACLs are grouped by resource pattern, and several patterns may have the same name.
+        if (fields.containsKey("acls")) {
+            return fields.get("resourceType") + "/" + fields.get("patternType") + "/" + fields.get("resourceName");
+        }
         // Only producer states are keyed by producer id. Batches have that field too, but their order matters.
         Stream<String> keys = fields.containsKey("lastSequence") ? Stream.of("producerId") : KEYS.stream();
         return keys.map(fields::get)
