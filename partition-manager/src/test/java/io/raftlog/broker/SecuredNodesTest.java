@@ -7,6 +7,10 @@ import static io.raftlog.protocol.v1.SecurityMode.OPEN;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.PeerStatus;
@@ -17,22 +21,27 @@ import io.raftlog.protocol.v1.WhoAmIRequest;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tls.ClusterAuthority;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Nodes that begin with keys, get them, or replace them. */
 class SecuredNodesTest {
@@ -109,15 +118,28 @@ class SecuredNodesTest {
         PartitionId id =
                 nodes.secured().with(TestCluster.STEADY_LEADERS).start().createPartition("orders");
         int epoch = nodes.replica(1, id).orElseThrow().getLeaderEpoch();
+        var transport = (Logger) LoggerFactory.getLogger("io.raftlog.raft.transport.PeerTls");
+        var log = new ListAppender<ILoggingEvent>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        transport.addAppender(log);
+        transport.setLevel(Level.INFO);
         try (var writer = new SteadyWriter(nodes, id)) {
             for (int step = 1; step <= 3; step++) {
                 ClusterAuthority next = nodes.authority().rotate(Instant.now());
                 List<X509Certificate> before = served(next);
-                Path written = Files.writeString(folder.resolve("next.pem"), next.toPem());
-                Files.move(written, nodes.securityFile(), StandardCopyOption.ATOMIC_MOVE);
+                install(next);
                 eventually().until(() -> served(next).stream().noneMatch(before::contains));
+                nodes.renewClients();
                 writer.awaitMore(10);
             }
+            eventually()
+                    .until(() ->
+                            log.list.stream().anyMatch(line -> line.getMessage().contains("was removed")));
+            writer.awaitMore(100);
+        } finally {
+            transport.setLevel(null);
+            transport.detachAppender(log);
         }
 
         for (int nodeId : nodes.runningIds()) {
@@ -126,6 +148,39 @@ class SecuredNodesTest {
         }
         // This node has only ever seen the new CA.
         nodes.startNode(4);
+    }
+
+    @Test
+    @LongRunning("a node reads its files every 10 s")
+    void removingACaEndsTheSessionsOfItsCertificatesAndNoOthers() throws Exception {
+        nodes.withKafka().secured();
+        ClusterAuthority old = nodes.authority();
+        ClusterAuthority newIssues = old.rotate(Instant.now()).rotate(Instant.now());
+        install(newIssues);
+        nodes.start().createPartition(RawKafkaClient.TOPIC);
+        var port = new SecuredKafkaPort(nodes, 1);
+        port.createUser("shop");
+        Duration day = Duration.ofDays(1);
+        try (RawKafkaClient oldAdmin = port.connect(old.issueAdmin(Instant.now()));
+                RawKafkaClient oldUser = port.connect(old.issueUser("shop", day, Instant.now()));
+                RawKafkaClient newUser = port.connect(newIssues.issueUser("shop", day, Instant.now()));
+                RawKafkaClient withPassword = port.loggedIn("shop")) {
+            for (RawKafkaClient client : List.of(oldAdmin, oldUser, newUser, withPassword)) {
+                assertThat(SecuredKafkaPort.describeTopic(client)).isEqualTo(Errors.NONE);
+            }
+
+            install(newIssues.rotate(Instant.now()));
+
+            assertThat(oldAdmin.isClosed()).isTrue();
+            assertThat(oldUser.isClosed()).isTrue();
+            assertThat(SecuredKafkaPort.describeTopic(newUser)).isEqualTo(Errors.NONE);
+            assertThat(SecuredKafkaPort.describeTopic(withPassword)).isEqualTo(Errors.NONE);
+        }
+    }
+
+    private void install(ClusterAuthority authority) throws IOException {
+        Path written = Files.writeString(folder.resolve("next.pem"), authority.toPem());
+        Files.move(written, nodes.securityFile(), StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** Returns the certificate that each node shows to a new client. */

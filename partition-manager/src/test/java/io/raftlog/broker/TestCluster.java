@@ -183,6 +183,15 @@ final class TestCluster implements AutoCloseable {
         return node;
     }
 
+    /** Gives the clients of a {@link #secured} cluster the CAs that its file has now, and a new certificate. */
+    void renewClients() {
+        running.forEach((nodeId, before) -> {
+            Node node = before.node();
+            running.put(nodeId, new Running(node, TestClient.asAdmin(node.address(), authority())));
+            before.client().close();
+        });
+    }
+
     void stop(int nodeId) {
         Running stopping = running(nodeId);
         stopping.node().close();

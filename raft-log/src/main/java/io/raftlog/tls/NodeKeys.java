@@ -15,15 +15,17 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The certificates that a node presents and the CAs that it trusts. {@link #refresh} replaces them all at once, or not
- * at all. That affects only later handshakes, so established connections stay.
+ * at all. An established connection stays for as long as its {@link Trust} holds.
  *
  * <p>Thread-safe, but only one thread may call {@link #refresh}.
  */
@@ -46,6 +48,7 @@ public final class NodeKeys {
             Map<Path, String> texts,
             Instant time,
             SSLContext raft,
+            TrustedCas raftCas,
             CertifiedKey server,
             TrustedCas authority,
             TrustedCas clientCas,
@@ -135,7 +138,8 @@ public final class NodeKeys {
                 ? loader.key(files.server().get())
                 : authority.map(ca -> ca.issueServer(hosts, now)).orElse(raft);
         TrustedCas clientCas = loader.cas(own, files.clientCa());
-        return new Loaded(texts, now, context(raft, raftCas), server, new TrustedCas(own), clientCas, loader.expiries);
+        return new Loaded(
+                texts, now, context(raft, raftCas), raftCas, server, new TrustedCas(own), clientCas, loader.expiries);
     }
 
     /** Each set of keys has its own context, so that no session is resumed that a removed CA had vouched for. */
@@ -182,12 +186,50 @@ public final class NodeKeys {
         if (claimed instanceof CertificateIdentity.Node) {
             return new CertificateIdentity.None("the certificate is a node's");
         }
-        try {
-            Loaded keys = current;
-            (claimed instanceof CertificateIdentity.Admin ? keys.authority() : keys.clientCas()).checkClient(chain);
-            return claimed;
-        } catch (CertificateException e) {
-            return new CertificateIdentity.None("the certificate has expired, or its CA is not trusted");
+        return trust(chain).holds()
+                ? claimed
+                : new CertificateIdentity.None("the certificate has expired, or its CA is not trusted");
+    }
+
+    /** @param chain the certificates that the other end of a connection has shown; not empty */
+    public Trust trust(List<X509Certificate> chain) {
+        return new Trust(List.copyOf(chain));
+    }
+
+    /**
+     * Tells whether the CAs of this node still vouch for a certificate: those of the Raft port for a node's, those of
+     * the cluster's file for the admin's, and those of the clients for any other.
+     *
+     * <p>Thread-safe.
+     */
+    public final class Trust {
+        private final List<X509Certificate> chain;
+        private final Function<Loaded, TrustedCas> issuers;
+        private volatile @Nullable TrustedCas validatedBy;
+
+        private Trust(List<X509Certificate> chain) {
+            this.chain = chain;
+            CertificateIdentity claimed = CertificateIdentity.claimedBy(chain.get(0));
+            if (claimed instanceof CertificateIdentity.Node) {
+                issuers = Loaded::raftCas;
+            } else {
+                issuers = claimed instanceof CertificateIdentity.Admin ? Loaded::authority : Loaded::clientCas;
+            }
+        }
+
+        /** Validates the chain only if the keys have been replaced since it was last found valid. */
+        public boolean holds() {
+            TrustedCas cas = issuers.apply(current);
+            if (cas == validatedBy) {
+                return true;
+            }
+            try {
+                cas.checkClient(chain);
+                validatedBy = cas;
+                return true;
+            } catch (CertificateException e) {
+                return false;
+            }
         }
     }
 

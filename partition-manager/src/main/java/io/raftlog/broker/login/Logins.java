@@ -33,6 +33,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -207,14 +208,16 @@ public final class Logins implements AutoCloseable {
     public CompletableFuture<Session> withoutCredentials(Caller stranger, List<X509Certificate> chain) {
         try {
             if (!chain.isEmpty()) {
-                Session session = open(stranger, identify(chain));
+                Identity identity = identify(chain);
+                Session session =
+                        open(stranger, identity, security.keys().orElseThrow().trust(chain)::holds);
                 audit.loggedIn(session.caller(), CERTIFICATE);
                 return CompletableFuture.completedFuture(session);
             }
             if (requiresTls()) {
                 throw new RejectedLogin(Rejection.NO_LOGIN, "");
             }
-            return CompletableFuture.completedFuture(open(stranger, Optional.empty(), Optional.empty()));
+            return CompletableFuture.completedFuture(open(stranger, Optional.empty(), Optional.empty(), () -> true));
         } catch (RejectedLogin | RequestException e) {
             return failed(stranger, "", chain.isEmpty() ? NONE : CERTIFICATE, e).toFuture();
         }
@@ -255,7 +258,7 @@ public final class Logins implements AutoCloseable {
         });
         checked.whenComplete((verified, failure) -> {
             if (failure == null) {
-                Session session = open(stranger, verified.identity());
+                Session session = open(stranger, verified.identity(), () -> true);
                 audit.loggedIn(session.caller(), mechanism);
                 if (!result.complete(toResult.apply(session, verified.proof()))) {
                     session.close();
@@ -332,16 +335,21 @@ public final class Logins implements AutoCloseable {
         audit.loginFailed(stranger, user, mechanism, rejection.cause());
     }
 
-    private Session open(Caller stranger, Identity identity) {
+    /** @param isCaTrusted whether the CA of the login's certificate is still trusted, if it has one */
+    private Session open(Caller stranger, Identity identity, BooleanSupplier isCaTrusted) {
         Caller caller = stranger.loggedIn(Caller.USER_PREFIX + identity.name(), identity.superuser());
-        return open(caller, identity.stored().map(User::sessionEpoch), identity.expiry());
+        return open(caller, identity.stored().map(User::sessionEpoch), identity.expiry(), isCaTrusted);
     }
 
-    private Session open(Caller caller, Optional<Long> sessionEpoch, Optional<Instant> expiry) {
+    private Session open(
+            Caller caller, Optional<Long> sessionEpoch, Optional<Instant> expiry, BooleanSupplier isCaTrusted) {
         // A token or certificate needs no stored user. If one is created later, its deletion must end the session too.
         var epoch = new AtomicReference<>(sessionEpoch);
         Supplier<Optional<String>> whyInvalid =
-                () -> whyInvalid(caller, epoch.updateAndGet(known -> known.or(() -> sessionEpochOf(caller))), expiry);
+                () -> whyInvalid(caller, epoch.updateAndGet(known -> known.or(() -> sessionEpochOf(caller))), expiry)
+                        .or(() -> isCaTrusted.getAsBoolean()
+                                ? Optional.empty()
+                                : Optional.of("the CA of its certificate was removed"));
         var session = new Session(caller, expiry, whyInvalid, sessions::remove);
         sessions.add(session);
         return session;

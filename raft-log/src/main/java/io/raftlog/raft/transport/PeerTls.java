@@ -15,10 +15,13 @@ import java.net.Socket;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -63,6 +66,9 @@ final class PeerTls {
     /** The plain connections of a node with keys, which it must close when the cluster requires TLS. */
     private final Set<Socket> plain = ConcurrentHashMap.newKeySet();
 
+    /** The encrypted connections, which must be closed when the CA of the other node is no longer trusted. */
+    private final Map<Socket, NodeKeys.Trust> encrypted = new ConcurrentHashMap<>();
+
     PeerTls(String clusterId, PeerSecurity security) {
         this.clusterId = clusterId;
         this.security = security;
@@ -88,6 +94,7 @@ final class PeerTls {
                         .getSocketFactory()
                         .createSocket(socket, socket.getInetAddress().getHostAddress(), socket.getPort(), true);
                 certified = OptionalInt.of(handshakeAsCaller(tls));
+                trackEncrypted(socket, tls, keys.get());
                 limiter.exempt(socket.getInetAddress());
                 stream = tls;
             } else if (security.requiresTls()) {
@@ -178,6 +185,7 @@ final class PeerTls {
             refusals.log("refusing " + socket.getInetAddress().getHostAddress() + " on the Raft port: " + describe(e));
             throw e;
         }
+        trackEncrypted(socket, tls, keys.get());
         limiter.exempt(socket.getInetAddress());
         tls.getOutputStream().write(security.requiresTls() ? 0 : 1);
         Preamble.check(new DataInputStream(tls.getInputStream()));
@@ -208,6 +216,13 @@ final class PeerTls {
         return node.nodeId();
     }
 
+    private void trackEncrypted(Socket socket, SSLSocket tls, NodeKeys keys) throws IOException {
+        List<X509Certificate> chain = Stream.of(tls.getSession().getPeerCertificates())
+                .map(X509Certificate.class::cast)
+                .toList();
+        encrypted.put(socket, keys.trust(chain));
+    }
+
     private void trackPlain(Socket socket) {
         if (security.keys().isPresent()) {
             plain.add(socket);
@@ -219,11 +234,23 @@ final class PeerTls {
         return socket.certifiedNode().isEmpty() && security.requiresTls();
     }
 
-    /** Closes the plain connections if the cluster requires TLS, and forgets those that are closed. */
+    /**
+     * Closes the plain connections if the cluster requires TLS, and those whose certificate is no longer trusted.
+     * Forgets the connections that are closed.
+     */
     void closeForbidden() {
         if (security.requiresTls()) {
             plain.forEach(FrameSocket::close);
         }
         plain.removeIf(Socket::isClosed);
+        encrypted.keySet().removeIf(Socket::isClosed);
+        encrypted.forEach((socket, trust) -> {
+            if (!trust.holds()) {
+                LOG.info(
+                        "closing a connection with {}, whose certificate has expired or is from a CA that was removed",
+                        socket.getInetAddress().getHostAddress());
+                FrameSocket.close(socket);
+            }
+        });
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -18,8 +19,11 @@ import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tls.NodeKeys;
 import io.raftlog.tls.TlsFiles;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;
@@ -36,8 +40,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -50,6 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow("real Raft ports, and TLS handshakes")
 class PeerTlsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final String MESSAGE = "for the other node only";
 
     /** The request is the id of its sender, and so is the response. */
     private static final PeerPort.Method<Int32Value, Int32Value> ECHO =
@@ -144,6 +153,50 @@ class PeerTlsTest {
     }
 
     @Test
+    void theWireShowsAMessageOnlyWithoutKeys() throws Exception {
+        assertThat(wireBetween(start(1, Optional.empty(), false), start(2, Optional.empty(), false)))
+                .contains(MESSAGE);
+        assertThat(wireBetween(start(3, authority, true), start(4, authority, true)))
+                .doesNotContain(MESSAGE);
+    }
+
+    /** Has a message echoed through a relay, and returns the bytes of both directions. */
+    private String wireBetween(TestNode caller, TestNode called) throws Exception {
+        ExecutorService threads = Executors.newCachedThreadPool();
+        opened.add(threads::shutdown);
+        List<ByteArrayOutputStream> directions = new CopyOnWriteArrayList<>();
+        var relay = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
+        opened.add(relay);
+        threads.submit(() -> {
+            while (true) {
+                Socket one = relay.accept();
+                var other = new Socket(InetAddress.getLoopbackAddress(), called.address.getPort());
+                threads.submit(() -> copy(one, other, directions));
+                threads.submit(() -> copy(other, one, directions));
+            }
+        });
+        caller.port.addNode(new RaftMember(called.id, new NodeAddress("127.0.0.1", relay.getLocalPort())));
+        try (var stream = caller.port.open(called.id, ECHOES, TIMEOUT)) {
+            assertEchoes(stream);
+        }
+        assertThat(directions).hasSizeGreaterThan(1);
+        return directions.stream().map(bytes -> bytes.toString(ISO_8859_1)).collect(Collectors.joining());
+    }
+
+    private static int copy(Socket from, Socket to, List<ByteArrayOutputStream> copies) throws IOException {
+        var copy = new ByteArrayOutputStream();
+        copies.add(copy);
+        try (to) {
+            byte[] buffer = new byte[8_192];
+            for (int count; (count = from.getInputStream().read(buffer)) >= 0; ) {
+                copy.write(buffer, 0, count);
+                to.getOutputStream().write(buffer, 0, count);
+            }
+        }
+        return copy.size();
+    }
+
+    @Test
     void aRemovedNodeLosesItsStreamsAndCalls() throws Exception {
         TestNode one = start(1, authority, true);
         TestNode two = start(2, authority, true);
@@ -166,26 +219,35 @@ class PeerTlsTest {
     }
 
     @Test
-    void connectionsOutliveARotationAndNewOnesWorkInEachStage() throws Exception {
+    void newConnectionsWorkInEachStageOfARotationAndOldOnesUntilTheirCaIsRemoved() throws Exception {
         TestNode one = start(1, authority, true);
         TestNode two = start(2, authority, true);
         TestNode behind = start(3, authority, true);
-        var established = two.open(one);
-        behind.open(one).close();
+        var fromBehind = behind.open(one);
+        var toBehind = one.open(behind);
 
-        ClusterAuthority stage = authority;
-        for (int step = 1; step <= 3; step++) {
-            stage = stage.rotate(now);
-            for (TestNode node : List.of(one, two)) {
-                Files.writeString(file(node.id), stage.toPem());
-                assertThat(node.keys.orElseThrow().refresh(now)).isTrue();
-                assertEchoes(one.open(two));
-                assertEchoes(two.open(one));
-                assertEchoes(established);
-            }
-        }
+        ClusterAuthority newIssues = rotate(rotate(authority, one, two), one, two);
+        assertEchoes(fromBehind);
+        assertEchoes(toBehind);
+        var withNewCa = two.open(one);
+        rotate(newIssues, one, two);
 
+        assertEnds(fromBehind);
+        assertEnds(toBehind);
+        assertEchoes(withNewCa);
         assertThatThrownBy(() -> behind.open(one)).hasMessageContaining("unknown CA");
+    }
+
+    /** Takes the next step on one node after the other, and checks that they can connect after each. */
+    private ClusterAuthority rotate(ClusterAuthority stage, TestNode one, TestNode two) throws IOException {
+        ClusterAuthority next = stage.rotate(now);
+        for (TestNode node : List.of(one, two)) {
+            Files.writeString(file(node.id), next.toPem());
+            assertThat(node.keys.orElseThrow().refresh(now)).isTrue();
+            assertEchoes(one.open(two));
+            assertEchoes(two.open(one));
+        }
+        return next;
     }
 
     @Test
@@ -216,15 +278,18 @@ class PeerTlsTest {
     }
 
     private static void assertEchoes(PeerPort.Stream<BytesValue, BytesValue> stream) throws IOException {
-        var message = BytesValue.of(com.google.protobuf.ByteString.copyFromUtf8("hello"));
+        var message = BytesValue.of(com.google.protobuf.ByteString.copyFromUtf8(MESSAGE));
         stream.send(message);
         assertThat(stream.receive()).isEqualTo(message);
     }
 
+    /** Keeps the stream in use while it waits, because an idle stream would end by its timeout. */
     private static void assertEnds(PeerPort.Stream<BytesValue, BytesValue> stream) {
-        assertThatThrownBy(stream::receive)
-                .isInstanceOf(IOException.class)
-                .isNotInstanceOf(SocketTimeoutException.class);
+        Awaitility.await("the end of the stream")
+                .atMost(TIMEOUT)
+                .untilAsserted(() -> assertThatThrownBy(() -> assertEchoes(stream))
+                        .isInstanceOf(IOException.class)
+                        .isNotInstanceOf(SocketTimeoutException.class));
     }
 
     /** Connects with TLS, as any program could, and returns the reply to the claim to be the given node. */

@@ -152,8 +152,7 @@ final class KeyCommands {
                             3,
                             List.of(
                                     COPY,
-                                    "older copies of the file then open no new connection",
-                                    "if one was stolen, also restart the nodes one by one, to end its connections"));
+                                    "older copies of the file then open no connection, and lose those that they have"));
                 }
             };
             replace(path().toRealPath(), before.rotate(Instant.now()));
