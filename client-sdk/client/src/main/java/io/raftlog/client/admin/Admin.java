@@ -54,7 +54,10 @@ public interface Admin {
     /** One topic, including offsets, sizes and followers as reported by the partition leaders. */
     CompletableFuture<TopicDescription> describeTopic(String name);
 
-    /** The status of every node. A node that does not respond within a few seconds is reported as unreachable. */
+    /**
+     * The status of every node. A node that does not respond within a few seconds is reported as unreachable. A caller
+     * without Describe on the cluster gets the nodes' ids and addresses, and the refusal in place of each status.
+     */
     CompletableFuture<ClusterDescription> describeCluster();
 
     /** The status of one node of the cluster. */

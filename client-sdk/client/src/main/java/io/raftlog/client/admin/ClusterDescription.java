@@ -22,8 +22,8 @@ public record ClusterDescription(String clusterId, OptionalInt metadataLeader, L
      * One node.
      *
      * @param address the node's client address, or its peer address if it has not joined yet
-     * @param status empty if the node did not respond in time
-     * @param unreachable why the node did not respond; empty if it did
+     * @param status empty if the node did not respond in time, or if the caller may not describe the cluster
+     * @param unreachable why there is no status; empty if there is one
      */
     public record Node(int nodeId, NodeAddress address, Optional<NodeStatus> status, String unreachable) {
         public boolean reachable() {
