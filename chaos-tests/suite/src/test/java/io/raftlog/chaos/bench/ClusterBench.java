@@ -9,6 +9,7 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.verify.ClientLibrary;
 import io.raftlog.verify.RaftlogLibrary;
+import io.raftlog.verify.WorkloadUser;
 import io.raftlog.verify.kafka.KafkaLibrary;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,6 +30,7 @@ class ClusterBench {
     private static final int RATE = Integer.getInteger("raftlog.bench.rate", 500);
     private static final String KIND = System.getProperty("raftlog.bench.kind", "leader");
     private static final String CLIENT = System.getProperty("raftlog.bench.client", "raftlog");
+    private static final boolean SECURE = Boolean.getBoolean("raftlog.bench.secure");
 
     private static final Duration SETTLE = Duration.ofSeconds(2);
     private static final int MEMBERS = 8;
@@ -48,10 +50,11 @@ class ClusterBench {
     void startCluster() {
         LocalCluster.Layout layout = LocalCluster.Layout.DEFAULT
                 .withFirstPort(23_301)
+                .withSecure(SECURE)
                 .withConfig(Map.of("leader.balance.interval.ms", "100"));
         cluster = LocalCluster.create(directory.resolve("cluster"), layout);
         cluster.start();
-        client = RaftlogClient.connect(cluster.bootstrapServers());
+        client = RaftlogClient.connect(cluster.clientConfig());
         topic = client.admin()
                 .createTopic(NewTopic.of("bench").withPartitions(PARTITIONS).withReplicationFactor(3))
                 .join();
@@ -78,9 +81,10 @@ class ClusterBench {
     @Test
     void failover() throws Exception {
         var kind = FailoverBench.Kind.valueOf(KIND.toUpperCase(Locale.ROOT));
+        WorkloadUser user = WorkloadUser.create(cluster);
         ClientLibrary writers = CLIENT.equals("kafka")
-                ? new KafkaLibrary(cluster.kafkaServers(), "classic")
-                : new RaftlogLibrary(cluster.clientConfig());
+                ? new KafkaLibrary(cluster.kafkaServers(), "classic", user.kafkaConfig())
+                : new RaftlogLibrary(user.clientConfig());
         FailoverResult result = new FailoverBench(
                         cluster, client, writers, topic, new FailoverBench.Plan(kind, RUNS, RATE, SETTLE))
                 .run(System.out::println);
