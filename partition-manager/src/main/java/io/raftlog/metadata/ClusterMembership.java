@@ -28,6 +28,7 @@ import java.util.stream.Collectors;
  * @param lostMetadata the nodes that must be removed from the metadata group because their replica is lost. Each maps
  *     to the id of the data directory in which the replica will be rebuilt
  * @param removed the nodes that were removed from the cluster, mapped to the id of their data directory
+ * @param repair the nodes in maintenance, and whether moves are paused
  */
 public record ClusterMembership(
         SortedMap<Integer, NodeState> states,
@@ -35,14 +36,16 @@ public record ClusterMembership(
         Map<PartitionId, SortedSet<Integer>> departed,
         Map<PartitionId, SortedSet<Integer>> blank,
         SortedMap<Integer, UUID> lostMetadata,
-        SortedMap<Integer, UUID> removed) {
+        SortedMap<Integer, UUID> removed,
+        RepairState repair) {
     public static final ClusterMembership NONE = new ClusterMembership(
             Collections.emptySortedMap(),
             Map.of(),
             Map.of(),
             Map.of(),
             Collections.emptySortedMap(),
-            Collections.emptySortedMap());
+            Collections.emptySortedMap(),
+            RepairState.NONE);
 
     public ClusterMembership {
         states = Collections.unmodifiableSortedMap(new TreeMap<>(states));
@@ -55,6 +58,14 @@ public record ClusterMembership(
 
     public NodeState state(int nodeId) {
         return states.getOrDefault(nodeId, NodeState.ACTIVE);
+    }
+
+    public boolean inMaintenance(int nodeId) {
+        return repair.maintenance().containsKey(nodeId);
+    }
+
+    public boolean movesPaused() {
+        return repair.movesPaused();
     }
 
     public Optional<Reassignment> reassignment(PartitionId partition) {
@@ -86,7 +97,8 @@ public record ClusterMembership(
                 editor.departed,
                 editor.blank,
                 editor.lostMetadata,
-                editor.removed);
+                editor.removed,
+                editor.repair);
     }
 
     /** A mutable copy of the membership, which is valid only during one call of {@link #with}. */
@@ -97,6 +109,7 @@ public record ClusterMembership(
         private final Map<PartitionId, SortedSet<Integer>> blank;
         private final SortedMap<Integer, UUID> lostMetadata;
         private final SortedMap<Integer, UUID> removed;
+        private RepairState repair;
 
         private Editor(ClusterMembership from) {
             states = new TreeMap<>(from.states);
@@ -105,6 +118,11 @@ public record ClusterMembership(
             blank = new LinkedHashMap<>(from.blank);
             lostMetadata = new TreeMap<>(from.lostMetadata);
             removed = new TreeMap<>(from.removed);
+            repair = from.repair;
+        }
+
+        void setRepair(RepairState changed) {
+            repair = changed;
         }
 
         void setState(int nodeId, NodeState state) {
@@ -119,6 +137,7 @@ public record ClusterMembership(
             states.remove(nodeId);
             lostMetadata.remove(nodeId);
             removed.put(nodeId, directoryId);
+            repair = repair.withMaintenance(nodeId, 0);
             forgetReplicas(nodeId);
         }
 

@@ -14,6 +14,7 @@ import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.CreateTopic;
 import io.raftlog.metadata.v1.DeleteTopic;
 import io.raftlog.metadata.v1.DirectoryOfNode;
+import io.raftlog.metadata.v1.Maintenance;
 import io.raftlog.metadata.v1.Move;
 import io.raftlog.metadata.v1.MoveReplicas;
 import io.raftlog.metadata.v1.OpenGroupLog;
@@ -49,6 +50,9 @@ public final class Commands {
     /** The cluster level that introduced users, ACLs, quotas and the security mode. */
     public static final int ACCESS_LEVEL = 2;
 
+    /** The cluster level that introduced nodes that are down or in maintenance, and paused moves. */
+    public static final int REPAIR_LEVEL = 2;
+
     private Commands() {}
 
     /** The lowest cluster level at which a command may be proposed. Below it, some nodes may not understand it. */
@@ -57,7 +61,12 @@ public final class Commands {
             case CHANGE_TRANSACTIONS -> TRANSACTIONS_LEVEL;
             case ALTER_GROUP_CONFIGS -> GROUP_CONFIGS_LEVEL;
             case ACCESS -> ACCESS_LEVEL;
-            case MEMBERSHIP -> command.getMembership().hasRecover() ? RECOVERY_LEVEL : 1;
+            case MEMBERSHIP ->
+                switch (command.getMembership().getChangeCase()) {
+                    case RECOVER -> RECOVERY_LEVEL;
+                    case NODE_DOWN, NODE_UP, MAINTENANCE, PAUSE_MOVES -> REPAIR_LEVEL;
+                    default -> 1;
+                };
             // The level is raised one step at a time, so the cluster must be at the preceding level. The exception is a
             // new cluster without nodes, which may start at any level.
             case RAISE_LEVEL ->
@@ -254,6 +263,24 @@ public final class Commands {
 
     public static Command metadataReplicaRemoved(int nodeId) {
         return command(change().setMetadataReplicaRemoved(nodeId));
+    }
+
+    public static Command nodeDown(int nodeId) {
+        return command(change().setNodeDown(nodeId));
+    }
+
+    public static Command nodeUp(int nodeId) {
+        return command(change().setNodeUp(nodeId));
+    }
+
+    /** @param untilMs the end in the cluster's time, in milliseconds since the epoch; 0 ends the maintenance */
+    public static Command maintenance(int nodeId, long untilMs) {
+        return command(change().setMaintenance(
+                        Maintenance.newBuilder().setNodeId(nodeId).setUntilMs(untilMs)));
+    }
+
+    public static Command pauseMoves(boolean paused) {
+        return command(change().setPauseMoves(paused));
     }
 
     static Command recover(Recover recover) {

@@ -47,6 +47,10 @@ final class MembershipRules {
             case REPLACE_METADATA_REPLICA -> replaceMetadataReplica(change.getReplaceMetadataReplica());
             case METADATA_REPLICA_REMOVED -> metadataReplicaRemoved(change.getMetadataReplicaRemoved());
             case RECOVER -> new RecoveryRules(draft).recover(change.getRecover());
+            case NODE_DOWN -> new RepairRules(draft).nodeDown(change.getNodeDown());
+            case NODE_UP -> new RepairRules(draft).nodeUp(change.getNodeUp());
+            case MAINTENANCE -> new RepairRules(draft).maintenance(change.getMaintenance());
+            case PAUSE_MOVES -> new RepairRules(draft).pauseMoves(change.getPauseMoves());
             case CHANGE_NOT_SET -> throw new IllegalArgumentException("empty membership change");
         };
     }

@@ -201,6 +201,12 @@ final class MetadataSnapshotCodec {
         SnapshotMembership.Builder snapshot = SnapshotMembership.newBuilder();
         nodes.values().forEach(snapshot::addNodes);
         membership.reassignments().values().forEach(step -> snapshot.addReassignments(MetadataCodec.toProto(step)));
+        membership
+                .repair()
+                .maintenance()
+                .forEach((id, untilMs) ->
+                        snapshot.addMaintenanceBuilder().setNodeId(id).setUntilMs(untilMs));
+        snapshot.setMovesPaused(membership.movesPaused());
         return snapshot.addAllDeparted(encode(membership.departed()))
                 .addAllBlank(encode(membership.blank()))
                 .build();
@@ -229,13 +235,16 @@ final class MetadataSnapshotCodec {
         snapshot.getReassignmentsList().stream()
                 .map(MetadataCodec::fromProto)
                 .forEach(step -> reassignments.put(step.partition(), step));
+        SortedMap<Integer, Long> maintenance = new TreeMap<>();
+        snapshot.getMaintenanceList().forEach(node -> maintenance.put(node.getNodeId(), node.getUntilMs()));
         return new ClusterMembership(
                 states,
                 reassignments,
                 decode(snapshot.getDepartedList()),
                 decode(snapshot.getBlankList()),
                 lost,
-                removed);
+                removed,
+                new RepairState(maintenance, snapshot.getMovesPaused()));
     }
 
     private static Map<PartitionId, SortedSet<Integer>> decode(List<ReplicaOfNode> replicas) {

@@ -192,6 +192,10 @@ class GoldenMetadataTest {
         commands.put(
                 "register-node-enforcing",
                 Commands.startsEnforcing(Objects.requireNonNull(commands.get("register-node"))));
+        commands.put("node-down", Commands.nodeDown(2));
+        commands.put("node-up", Commands.nodeUp(2));
+        commands.put("maintenance", Commands.maintenance(2, 7));
+        commands.put("pause-moves", Commands.pauseMoves(true));
         commands.putAll(accessCommands());
         return commands;
     }

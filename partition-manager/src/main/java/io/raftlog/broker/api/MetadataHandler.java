@@ -152,6 +152,7 @@ public final class MetadataHandler {
                                 case ACTIVE -> NodeInfo.State.ACTIVE;
                                 case DRAINING -> NodeInfo.State.DRAINING;
                                 case LEAVING -> NodeInfo.State.LEAVING;
+                                case DOWN -> NodeInfo.State.DOWN;
                             }));
         }
         for (RaftMember founder : founders) {

@@ -18,7 +18,9 @@ public record PlacementDescription(List<Member> nodes, List<ReplicaMove> moves) 
         /** The node's replicas are being moved away, or all have been moved. The node stays in the cluster. */
         DRAINING,
         /** The node's replicas are being moved away; then the node is removed. */
-        LEAVING
+        LEAVING,
+        /** The node has been silent for {@code node.down.after.ms}; its replicas are created on other nodes. */
+        DOWN
     }
 
     /**

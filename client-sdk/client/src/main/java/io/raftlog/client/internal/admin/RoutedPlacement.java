@@ -111,6 +111,7 @@ final class RoutedPlacement implements Placement {
                 switch (node.getState()) {
                     case DRAINING -> PlacementDescription.State.DRAINING;
                     case LEAVING -> PlacementDescription.State.LEAVING;
+                    case DOWN -> PlacementDescription.State.DOWN;
                     case ACTIVE, UNRECOGNIZED -> PlacementDescription.State.ACTIVE;
                 },
                 (int) partitions.stream()
