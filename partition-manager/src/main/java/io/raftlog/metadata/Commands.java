@@ -86,6 +86,7 @@ public final class Commands {
                         .setRaftAddress(MetadataCodec.toProto(node.raftAddress()))
                         .setMaxReplicas(node.maxReplicas())
                         .setReplicaLimit(node.replicaLimit())
+                        .setRack(node.rack())
                         .setNewestLevel(newestLevel))
                 .build();
     }

@@ -6,6 +6,7 @@ import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.TransactionChange;
+import io.raftlog.model.Racks;
 
 /**
  * Decides whether the leader of the metadata group appends a command that another node has forwarded. A decoded command
@@ -59,6 +60,7 @@ public final class ForwardedCommands {
         require(node.nodeId() == nodeId, "a node can register only itself");
         node.clientAddress().requireDialable();
         node.raftAddress().requireDialable();
+        Racks.requireValid(node.rack());
         require(
                 node.maxReplicas() >= 0 && node.replicaLimit().length() <= MAX_REPLICA_LIMIT_LENGTH,
                 "the node has an invalid replica limit");

@@ -247,7 +247,8 @@ public final class MetadataCodec {
                 fromProto(node.getClientAddress()),
                 fromProto(node.getRaftAddress()),
                 node.getMaxReplicas(),
-                node.getReplicaLimit());
+                node.getReplicaLimit(),
+                node.getRack());
     }
 
     static ReassignmentStep toProto(Reassignment step) {

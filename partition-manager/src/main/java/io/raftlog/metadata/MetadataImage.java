@@ -87,6 +87,11 @@ public final class MetadataImage {
         return Optional.ofNullable(nodes.get(nodeId));
     }
 
+    /** The rack of a node; empty if the node has none, or is not registered. */
+    public String rackOf(int nodeId) {
+        return node(nodeId).map(RegisteredNode::rack).orElse("");
+    }
+
     /** Nodes and replicas that are being added or removed. */
     public ClusterMembership membership() {
         return membership;

@@ -149,6 +149,7 @@ final class MetadataSnapshotCodec {
                 .setRaftAddress(MetadataCodec.toProto(node.raftAddress()))
                 .setMaxReplicas(node.maxReplicas())
                 .setReplicaLimit(node.replicaLimit())
+                .setRack(node.rack())
                 .build();
     }
 
@@ -159,7 +160,8 @@ final class MetadataSnapshotCodec {
                 MetadataCodec.fromProto(node.getClientAddress()),
                 MetadataCodec.fromProto(node.getRaftAddress()),
                 node.getMaxReplicas(),
-                node.getReplicaLimit());
+                node.getReplicaLimit(),
+                node.getRack());
     }
 
     private static SnapshotTopic encode(RegisteredTopic topic) {

@@ -14,6 +14,7 @@ import java.util.UUID;
  * @param maxReplicas how many replicas it can hold, as reported at its last start; 0 if unknown
  * @param replicaLimit a text that names the process limit behind {@code maxReplicas} and says how to raise that limit;
  *     empty if unknown
+ * @param rack the node's {@linkplain io.raftlog.model.Racks rack}; empty for none
  */
 public record RegisteredNode(
         int nodeId,
@@ -21,7 +22,8 @@ public record RegisteredNode(
         NodeAddress clientAddress,
         NodeAddress raftAddress,
         int maxReplicas,
-        String replicaLimit) {
+        String replicaLimit,
+        String rack) {
     private static final int ASSUMED_MAX_REPLICAS = 1_000;
 
     /** How many replicas may be placed on this node. */

@@ -28,6 +28,7 @@ public final class MemoryMetadata {
                             new NodeAddress("127.0.0.1", 9400 + nodeId),
                             new NodeAddress("127.0.0.1", 9500 + nodeId),
                             0,
+                            "",
                             ""),
                     Format.NEWEST_LEVEL));
         }

@@ -94,6 +94,7 @@ final class TestCluster implements AutoCloseable {
     private final Map<String, Integer> ports = new ConcurrentHashMap<>();
     private final Map<Integer, Running> running = new ConcurrentSkipListMap<>();
     private boolean kafka;
+    private List<String> racks = List.of("");
 
     private record Running(Node node, TestClient client) {}
 
@@ -106,6 +107,12 @@ final class TestCluster implements AutoCloseable {
     /** Overrides settings of all nodes. */
     TestCluster with(Map<String, String> settings) {
         overrides.putAll(settings);
+        return this;
+    }
+
+    /** Gives the nodes these racks in turn, beginning with node 1. */
+    TestCluster withRacks(String... names) {
+        racks = List.of(names);
         return this;
     }
 
@@ -320,6 +327,7 @@ final class TestCluster implements AutoCloseable {
         Map<String, String> settings = new HashMap<>();
         settings.put("cluster.id", "test");
         settings.put("node.id", String.valueOf(nodeId));
+        settings.put("node.rack", racks.get((nodeId - 1) % racks.size()));
         settings.put("data.dir", files(nodeId).root().toString());
         settings.put("listen", "127.0.0.1:0");
         settings.put("http.listen", "127.0.0.1:0");

@@ -121,11 +121,14 @@ class GoldenMetadataTest {
         var commands = new LinkedHashMap<String, Command>();
         commands.put(
                 "register-node",
-                Commands.registerNode(new RegisteredNode(4, new UUID(9, 4), CLIENTS, NODES, 300, ""), 1));
+                Commands.registerNode(new RegisteredNode(4, new UUID(9, 4), CLIENTS, NODES, 300, "", ""), 1));
         commands.put(
                 "register-node-with-limit",
                 Commands.registerNode(
-                        new RegisteredNode(4, new UUID(9, 4), CLIENTS, NODES, 300, "1960 open files"), 2));
+                        new RegisteredNode(4, new UUID(9, 4), CLIENTS, NODES, 300, "1960 open files", ""), 2));
+        commands.put(
+                "register-node-with-rack",
+                Commands.registerNode(new RegisteredNode(4, new UUID(9, 4), CLIENTS, NODES, 300, "", "east"), 2));
         commands.put(
                 "create-topic",
                 Commands.createTopic(

@@ -65,7 +65,8 @@ class HostileMetadataProperties {
         var node = new NodeAddress("10.0.0.4", 9401);
         PartitionId partition = new PartitionId(TOPIC, 1);
         List<Command> commands = List.of(
-                Commands.registerNode(new RegisteredNode(4, new UUID(9, 4), node, node, 0, ""), Format.NEWEST_LEVEL),
+                Commands.registerNode(
+                        new RegisteredNode(4, new UUID(9, 4), node, node, 0, "", ""), Format.NEWEST_LEVEL),
                 Commands.createTopic(TOPIC, "orders", 3, 3, Map.of("retention.ms", "-1"), 1_000, List.of()),
                 Commands.alterTopic(TOPIC, Map.of("segment.ms", "1"), Set.of("retention.ms"), 4, true, List.of()),
                 Commands.deleteTopic(TOPIC),

@@ -32,7 +32,7 @@ public final class MemoryGroupLog {
     public MemoryGroupLog() {
         apply(Commands.registerNode(
                 new RegisteredNode(
-                        1, new UUID(1, 1), new NodeAddress("127.0.0.1", 1), new NodeAddress("127.0.0.1", 2), 0, ""),
+                        1, new UUID(1, 1), new NodeAddress("127.0.0.1", 1), new NodeAddress("127.0.0.1", 2), 0, "", ""),
                 Format.NEWEST_LEVEL));
     }
 

@@ -25,6 +25,20 @@ final class MetadataFixture {
         return this;
     }
 
+    /** Registers one node for each name, beginning with node 1. */
+    MetadataFixture nodesInRacks(String... racks) {
+        for (int nodeId = 1; nodeId <= racks.length; nodeId++) {
+            accept(registration(nodeId, racks[nodeId - 1]));
+        }
+        return this;
+    }
+
+    static Command registration(int nodeId, String rack) {
+        Command.Builder command = registration(nodeId, 9400 + nodeId).toBuilder();
+        command.getRegisterNodeBuilder().setRack(rack);
+        return command.build();
+    }
+
     static Command registration(int nodeId, int clientPort) {
         return registration(nodeId, new UUID(0, nodeId), clientPort, 9500 + nodeId);
     }
@@ -36,6 +50,7 @@ final class MetadataFixture {
                 new NodeAddress("127.0.0.1", clientPort),
                 new NodeAddress("127.0.0.1", raftPort),
                 0,
+                "",
                 "");
         return Commands.registerNode(node, Format.NEWEST_LEVEL);
     }

@@ -53,7 +53,7 @@ class MetadataSnapshotTest {
         MetadataFixture metadata = new MetadataFixture().nodes(3);
         metadata.accept(Commands.registerNode(
                 new RegisteredNode(
-                        4, new UUID(9, 4), new NodeAddress("10.0.0.4", 1), new NodeAddress("::1", 65_535), 0, ""),
+                        4, new UUID(9, 4), new NodeAddress("10.0.0.4", 1), new NodeAddress("::1", 65_535), 0, "", ""),
                 Format.NEWEST_LEVEL));
         metadata.create("orders", 6, 3);
         RegisteredTopic gone = metadata.create("gone", 1, 1);
@@ -63,7 +63,7 @@ class MetadataSnapshotTest {
         metadata.accept(Commands.allocateProducerIds(2, 1_000));
         metadata.accept(Commands.registerNode(
                 new RegisteredNode(
-                        5, new UUID(9, 5), new NodeAddress("10.0.0.5", 1), new NodeAddress("10.0.0.5", 2), 0, ""),
+                        5, new UUID(9, 5), new NodeAddress("10.0.0.5", 1), new NodeAddress("10.0.0.5", 2), 0, "", ""),
                 Format.NEWEST_LEVEL));
         metadata.accept(Commands.removeNode(5, false));
         metadata.accept(Commands.drainNode(2));
@@ -72,7 +72,7 @@ class MetadataSnapshotTest {
                 .forEach(step -> metadata.accept(Commands.stepDone(step)));
         metadata.accept(Commands.registerNode(
                 new RegisteredNode(
-                        4, new UUID(9, 44), new NodeAddress("10.0.0.4", 1), new NodeAddress("::1", 65_535), 0, ""),
+                        4, new UUID(9, 44), new NodeAddress("10.0.0.4", 1), new NodeAddress("::1", 65_535), 0, "", ""),
                 Format.NEWEST_LEVEL));
         return metadata.state.image();
     }

@@ -405,7 +405,8 @@ class MetadataStateTest {
                         new NodeAddress("n", 9401),
                         new NodeAddress("n", 9501),
                         1_500,
-                        "1500 replicas"),
+                        "1500 replicas",
+                        ""),
                 1));
 
         assertThat(metadata.refuse(metadata.creation("a", 1_501, 1)).message()).contains("1500 replicas");

@@ -347,7 +347,7 @@ class RecoveryPlanProperties {
         var address = new NodeAddress("127.0.0.1", 9500 + nodeId);
 
         world.metadata.accept(Commands.registerNode(
-                new RegisteredNode(nodeId, new UUID(1, nodeId), address, address, 1, ""), Format.NEWEST_LEVEL));
+                new RegisteredNode(nodeId, new UUID(1, nodeId), address, address, 1, "", ""), Format.NEWEST_LEVEL));
         world.metadata.accept(Commands.metadataReplicaRemoved(nodeId));
         world.finish();
 

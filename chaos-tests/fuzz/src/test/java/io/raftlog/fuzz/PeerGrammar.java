@@ -92,7 +92,7 @@ final class PeerGrammar {
      * @param directory must differ from that of an earlier registration if the node was removed
      */
     static byte[] registration(int directory) {
-        var peer = new RegisteredNode(PEER, new UUID(directory, PEER), UNREACHABLE, UNREACHABLE, MAX_REPLICAS, "");
+        var peer = new RegisteredNode(PEER, new UUID(directory, PEER), UNREACHABLE, UNREACHABLE, MAX_REPLICAS, "", "");
         return Inputs.of(Stream.of(Commands.registerNode(peer, Format.NEWEST_LEVEL), Commands.undrainNode(PEER))
                 .map(command -> Utils.toArray(MetadataCodec.encodeCommand(command, Format.NEWEST_LEVEL)))
                 .map(command -> proposal(new Choices(new byte[0]), command))

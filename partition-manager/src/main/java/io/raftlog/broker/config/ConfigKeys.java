@@ -18,6 +18,7 @@ import org.apache.kafka.common.config.ConfigDef;
 public final class ConfigKeys {
     static final String CLUSTER_ID = "cluster.id";
     static final String NODE_ID = "node.id";
+    public static final String NODE_RACK = "node.rack";
     static final String DATA_DIR = "data.dir";
     static final String CLUSTER_NODES = "cluster.nodes";
     public static final String LISTEN = "listen";
@@ -93,6 +94,15 @@ public final class ConfigKeys {
                     between(1, 1_000_000),
                     HIGH,
                     "Number of this node, unique in the cluster and never changed.")
+            .define(
+                    NODE_RACK,
+                    STRING,
+                    "",
+                    ConfigRules.rackOrNone(),
+                    HIGH,
+                    "The rack, zone or data centre of this node: a name that it shares with the nodes that may fail"
+                            + " together with it. Replicas are spread over as many racks as possible. Empty: none. All"
+                            + " nodes without a rack count as one rack.")
             .define(
                     DATA_DIR,
                     STRING,

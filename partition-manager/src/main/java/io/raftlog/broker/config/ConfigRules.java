@@ -2,6 +2,7 @@ package io.raftlog.broker.config;
 
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
+import io.raftlog.model.Racks;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -24,6 +25,10 @@ final class ConfigRules {
                 throw new IllegalArgumentException("\"" + value + "\" is not a cluster id");
             }
         });
+    }
+
+    static ConfigDef.Validator rackOrNone() {
+        return rule("a rack matches " + Racks.NAME.pattern(), Racks::requireValid);
     }
 
     static ConfigDef.Validator path() {

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  *
+ * @param rack empty if the node has none
  * @param http the address for health checks and metrics, or empty for none; the port may be 0
  * @param oidc empty if the node accepts no tokens
  * @param foundingNodes the first members of the metadata group, with the addresses of their Raft ports
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 public record NodeConfig(
         String clusterId,
         int nodeId,
+        String rack,
         Path dataDirectory,
         Addresses addresses,
         Optional<KafkaListenerConfig> kafka,
@@ -242,6 +244,7 @@ public record NodeConfig(
             return new NodeConfig(
                     text(ConfigKeys.CLUSTER_ID),
                     number(ConfigKeys.NODE_ID),
+                    text(ConfigKeys.NODE_RACK),
                     path(ConfigKeys.DATA_DIR),
                     addresses.addresses(),
                     kafka(addresses),

@@ -119,6 +119,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                             new NodeAddress("127.0.0.1", 9400 + nodeId),
                             new NodeAddress("127.0.0.1", 9500 + nodeId),
                             0,
+                            "",
                             ""),
                     Format.NEWEST_LEVEL));
         }

@@ -27,7 +27,7 @@ class GroupNamesTest {
     void createOrders() {
         var address = new NodeAddress("rl1", 9401);
         metadata.apply(Commands.registerNode(
-                new RegisteredNode(1, new UUID(0, 1), address, new NodeAddress("rl1", 9501), 0, ""),
+                new RegisteredNode(1, new UUID(0, 1), address, new NodeAddress("rl1", 9501), 0, "", ""),
                 Format.NEWEST_LEVEL));
         names.setMetadataGroup(METADATA);
         create(ORDERS, "orders");

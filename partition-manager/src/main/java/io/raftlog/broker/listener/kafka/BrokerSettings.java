@@ -74,7 +74,8 @@ final class BrokerSettings implements ConfigResources {
         add(settings, "listeners", listeners(Listener::listen), ConfigDef.Type.LIST, true, null);
         add(settings, "advertised.listeners", listeners(this::advertised), ConfigDef.Type.LIST, true, null);
         add(settings, "process.roles", "broker,controller", ConfigDef.Type.LIST, true, null);
-        add(settings, "broker.rack", null, ConfigDef.Type.STRING, false, null);
+        String rack = backend.rackOf(backend.nodeId());
+        add(settings, "broker.rack", rack, ConfigDef.Type.STRING, rack != null, null);
         for (String alwaysOn : List.of("delete.topic.enable", "log.cleaner.enable", "auto.leader.rebalance.enable")) {
             add(settings, alwaysOn, "true", ConfigDef.Type.BOOLEAN, false, null);
         }

@@ -327,7 +327,8 @@ final class FetchRequests extends KafkaEndpoint {
                                 .add(new NodeEndpoint()
                                         .setNodeId(broker.nodeId())
                                         .setHost(broker.address().host())
-                                        .setPort(broker.address().port())));
+                                        .setPort(broker.address().port())
+                                        .setRack(broker.rack())));
             }
         });
     }

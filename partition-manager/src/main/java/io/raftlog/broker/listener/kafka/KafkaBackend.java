@@ -46,8 +46,12 @@ public record KafkaBackend(
         Executor executor) {
     static final int NO_LEADER_EPOCH = -1;
 
-    /** A node that serves Kafka clients. */
-    record Broker(int nodeId, NodeAddress address) {}
+    /**
+     * A node that serves Kafka clients.
+     *
+     * @param rack null if the node has none
+     */
+    record Broker(int nodeId, NodeAddress address, @Nullable String rack) {}
 
     /**
      * The replicas and the leader of a partition.
@@ -143,6 +147,13 @@ public record KafkaBackend(
     /** Returns the broker for a node; empty if the node is suspected to be dead or lacks this listener. */
     Optional<Broker> broker(int node) {
         return (node == nodeId() ? Optional.of(address.get()) : leaders.kafkaAddress(node, listener))
-                .map(at -> new Broker(node, at));
+                .map(at -> new Broker(node, at, rackOf(node)));
+    }
+
+    /** The rack of a node, or null for none, as in Kafka's protocol. */
+    @Nullable
+    String rackOf(int node) {
+        String rack = metadata().image().rackOf(node);
+        return rack.isEmpty() ? null : rack;
     }
 }

@@ -174,7 +174,8 @@ final class MetadataRequests {
                     .add(new MetadataResponseBroker()
                             .setNodeId(broker.nodeId())
                             .setHost(broker.address().host())
-                            .setPort(broker.address().port()));
+                            .setPort(broker.address().port())
+                            .setRack(broker.rack()));
         }
         topics.forEach(topic -> {
             if (request.data().includeTopicAuthorizedOperations()
@@ -251,7 +252,8 @@ final class MetadataRequests {
                     .add(new DescribeClusterBroker()
                             .setBrokerId(broker.nodeId())
                             .setHost(broker.address().host())
-                            .setPort(broker.address().port()));
+                            .setPort(broker.address().port())
+                            .setRack(broker.rack()));
         }
         return response;
     }

@@ -227,7 +227,8 @@ final class ProduceRequests {
                         .add(new NodeEndpoint()
                                 .setNodeId(leader.nodeId())
                                 .setHost(leader.address().host())
-                                .setPort(leader.address().port())));
+                                .setPort(leader.address().port())
+                                .setRack(leader.rack())));
         return response;
     }
 

@@ -51,6 +51,7 @@ class MetadataVoterStatusTest {
                         new NodeAddress("127.0.0.1", 9403),
                         new NodeAddress("127.0.0.1", 9503),
                         0,
+                        "",
                         ""),
                 Format.NEWEST_LEVEL));
     }

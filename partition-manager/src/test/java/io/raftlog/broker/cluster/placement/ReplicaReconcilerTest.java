@@ -179,7 +179,7 @@ class ReplicaReconcilerTest {
     void replicasThatCannotBeDeletedCountAgainstTheCapacity() {
         RegisteredNode node = metadata.image().node(1).orElseThrow();
         metadata.apply(Commands.registerNode(
-                new RegisteredNode(1, node.directoryId(), node.clientAddress(), node.raftAddress(), 3, ""),
+                new RegisteredNode(1, node.directoryId(), node.clientAddress(), node.raftAddress(), 3, "", ""),
                 Format.NEWEST_LEVEL));
         createOnThisNode("old", 2);
         reconciler.reconcile(metadata.image());

@@ -1,0 +1,21 @@
+package io.raftlog.model;
+
+import java.util.regex.Pattern;
+
+/**
+ * The rules for racks. A rack is a set of nodes that may fail together, such as those of one data centre. A node without
+ * a rack has the empty name, so all such nodes count as one rack.
+ */
+public final class Racks {
+    /** The valid names of racks. */
+    public static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._:/-]{1,64}");
+
+    private Racks() {}
+
+    /** Throws {@link IllegalArgumentException} unless the text is the name of a rack, or empty. */
+    public static void requireValid(String rack) {
+        if (!rack.isEmpty() && !NAME.matcher(rack).matches()) {
+            throw new IllegalArgumentException("the name of the rack is invalid");
+        }
+    }
+}
