@@ -157,6 +157,7 @@ final class BackgroundTasks implements AutoCloseable {
                         capacity.replicas(),
                         capacity.limit(),
                         config.rack()),
+                config.previousRack(),
                 replica,
                 consensus.metadata(),
                 node.images(),

@@ -98,6 +98,13 @@ public final class Commands {
                 .build();
     }
 
+    /** Returns a copy of a {@link #registerNode} command that is accepted also if the node is registered in this rack. */
+    public static Command leavingRack(Command registerNode, String previousRack) {
+        return registerNode.toBuilder()
+                .setRegisterNode(registerNode.getRegisterNode().toBuilder().setPreviousRack(previousRack))
+                .build();
+    }
+
     public static Command createTopic(
             UUID topicId,
             String name,

@@ -35,7 +35,10 @@ public final class ForwardedCommands {
                 "the command needs a higher cluster level than " + image.level());
         require(image.node(nodeId).isPresent() || isForJoining(command), "node " + nodeId + " is not registered");
         switch (command.getCommandCase()) {
-            case REGISTER_NODE -> validate(MetadataCodec.fromProto(command.getRegisterNode()), nodeId);
+            case REGISTER_NODE -> {
+                validate(MetadataCodec.fromProto(command.getRegisterNode()), nodeId);
+                Racks.requireValid(command.getRegisterNode().getPreviousRack());
+            }
             case MEMBERSHIP -> validate(command.getMembership(), nodeId);
             case CHANGE_TRANSACTIONS -> validate(command.getChangeTransactions());
             case ACCESS ->

@@ -45,6 +45,15 @@ final class RegistrationRules {
                             + node.raftAddress() + ": its Raft groups use the first one",
                     "set its address in cluster.nodes back to " + registered.raftAddress());
         }
+        if (registered != null && !mayHaveRack(registered, command)) {
+            return refuse(
+                    ErrorCode.CONFIG_BROKEN,
+                    "node " + node.nodeId() + " registered in rack " + registered.rack() + ", but now has "
+                            + (node.rack().isEmpty() ? "no rack" : "rack " + node.rack())
+                            + ": its replicas were placed for the first one",
+                    "set node.rack back to " + registered.rack()
+                            + "; if the change is intended, add node.rack.previous=" + registered.rack());
+        }
         for (RegisteredNode other : draft.nodes().values()) {
             if (other.nodeId() != node.nodeId() && other.raftAddress().equals(node.raftAddress())) {
                 return refuse(
@@ -78,6 +87,12 @@ final class RegistrationRules {
         draft.register(node);
         // Replicas that were stuck on a draining node may now move to the newly registered node.
         return moves.settled();
+    }
+
+    /** A node leaves its rack only on request, because a mistyped or lost setting would make the cluster move replicas. */
+    private static boolean mayHaveRack(RegisteredNode registered, RegisterNode command) {
+        String rack = registered.rack();
+        return rack.isEmpty() || rack.equals(command.getRack()) || rack.equals(command.getPreviousRack());
     }
 
     /**

@@ -3,6 +3,7 @@ package io.raftlog.metadata;
 import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
 import static org.apache.kafka.common.config.ConfigDef.Range.between;
 
+import io.raftlog.model.Racks;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.TopicConfig;
@@ -26,6 +28,11 @@ public final class TopicConfigs {
     public static final String DELETE = "delete";
 
     public static final String COMPACT = "compact";
+
+    /** The only setting that Kafka does not have. It is listed only for topics that set it. */
+    public static final String LEADER_RACKS = "leader.racks";
+
+    private static final int MAX_LEADER_RACKS = 16;
 
     private static final String CREATE_TIME = "CreateTime";
     private static final String LOG_APPEND_TIME = "LogAppendTime";
@@ -141,7 +148,16 @@ public final class TopicConfigs {
                     atLeast(0),
                     ConfigDef.Importance.MEDIUM,
                     "How far a record's timestamp may be after the time at which it is appended. A batch with a"
-                            + " later one is refused. Retention ignores such timestamps of existing records.");
+                            + " later one is refused. Retention ignores such timestamps of existing records.")
+            .define(
+                    LEADER_RACKS,
+                    ConfigDef.Type.LIST,
+                    List.of(),
+                    ConfigDef.LambdaValidator.with(
+                            TopicConfigs::checkLeaderRacks, () -> "up to " + MAX_LEADER_RACKS + " racks"),
+                    ConfigDef.Importance.MEDIUM,
+                    "The racks whose replicas should lead the partitions, the best first: east,west. If no replica in"
+                            + " them is available, another one leads. Empty: leaders are spread over all nodes.");
 
     private TopicConfigs() {}
 
@@ -180,6 +196,24 @@ public final class TopicConfigs {
                         ErrorCode.INVALID_CONFIG,
                         "the value of " + key + " has more than " + MAX_VALUE_BYTES + " bytes",
                         "use a shorter one"));
+    }
+
+    private static void checkLeaderRacks(String key, Object value) {
+        List<?> racks = (List<?>) value;
+        if (racks.size() > MAX_LEADER_RACKS
+                || !racks.stream()
+                        .allMatch(rack -> Racks.NAME.matcher(rack.toString()).matches())) {
+            throw new ConfigException(
+                    key, value, "must be up to " + MAX_LEADER_RACKS + " names that match " + Racks.NAME.pattern());
+        }
+    }
+
+    /** The racks in which a topic with these settings should have its leaders, the best first. */
+    public static List<String> leaderRacks(Map<String, String> configs) {
+        String set = configs.getOrDefault(LEADER_RACKS, "");
+        return set.isBlank()
+                ? List.of()
+                : Stream.of(set.split(",", -1)).map(String::trim).toList();
     }
 
     private static Optional<Refusal> checkLags(Map<String, Object> values) {
@@ -253,6 +287,7 @@ public final class TopicConfigs {
         DEFINITIONS
                 .configKeys()
                 .forEach((name, key) -> effective.put(name, ConfigDef.convertToString(key.defaultValue, key.type)));
+        effective.remove(LEADER_RACKS);
         effective.putAll(nodeDefaults);
         // Kafka allows spaces around a value. They are trimmed here, because clients parse the effective values.
         set.forEach((key, value) -> effective.put(key, value.trim()));

@@ -130,6 +130,9 @@ class GoldenMetadataTest {
                 "register-node-with-rack",
                 Commands.registerNode(new RegisteredNode(4, new UUID(9, 4), CLIENTS, NODES, 300, "", "east"), 2));
         commands.put(
+                "register-node-leaving-rack",
+                Commands.leavingRack(Objects.requireNonNull(commands.get("register-node-with-rack")), "west"));
+        commands.put(
                 "create-topic",
                 Commands.createTopic(
                         PARTITION.topicId(),

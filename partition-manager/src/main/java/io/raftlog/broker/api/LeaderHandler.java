@@ -7,6 +7,7 @@ import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.common.Futures;
+import io.raftlog.metadata.LeaderPreference;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
@@ -115,7 +116,7 @@ public final class LeaderHandler {
         Map<PartitionId, Integer> pending = new ConcurrentHashMap<>();
         ids.stream().filter(image::contains).distinct().forEach(id -> {
             RegisteredTopic topic = image.topic(id.topicId()).orElseThrow();
-            int preferred = topic.partitions().get(id.partition()).preferredLeader();
+            int preferred = new LeaderPreference(image, topic).preferredLeader(id.partition());
             Election election = election(leaderId(id), preferred, unclean);
             results.put(id, election);
             if (election.outcome() == Outcome.ELECTED) {
@@ -171,7 +172,7 @@ public final class LeaderHandler {
                                 firstPartition, topic.partitions().size())
                         .mapToObj(partition -> new NewPartition(
                                 leaderId(topic.partitionId(partition)),
-                                topic.partitions().get(partition).preferredLeader())));
+                                new LeaderPreference(metadata.image(), topic).preferredLeader(partition))));
         return leaders.await(
                         () -> CompletableFuture.completedFuture(partitions.get().allMatch(this::isSettled)), timeout)
                 .thenApply(settled -> settled

@@ -19,6 +19,7 @@ public final class ConfigKeys {
     static final String CLUSTER_ID = "cluster.id";
     static final String NODE_ID = "node.id";
     public static final String NODE_RACK = "node.rack";
+    static final String NODE_RACK_PREVIOUS = "node.rack.previous";
     static final String DATA_DIR = "data.dir";
     static final String CLUSTER_NODES = "cluster.nodes";
     public static final String LISTEN = "listen";
@@ -103,6 +104,14 @@ public final class ConfigKeys {
                     "The rack, zone or data centre of this node: a name that it shares with the nodes that may fail"
                             + " together with it. Replicas are spread over as many racks as possible. Empty: none. All"
                             + " nodes without a rack count as one rack.")
+            .define(
+                    NODE_RACK_PREVIOUS,
+                    STRING,
+                    "",
+                    ConfigRules.rackOrNone(),
+                    LOW,
+                    "Confirms a change of node.rack. A node that had a rack is refused with another one, unless this"
+                            + " setting names the old one. It can be removed once the node has started.")
             .define(
                     DATA_DIR,
                     STRING,

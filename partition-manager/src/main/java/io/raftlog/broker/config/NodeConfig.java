@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable.
  *
  * @param rack empty if the node has none
+ * @param previousRack a rack that the node may leave; empty for none
  * @param http the address for health checks and metrics, or empty for none; the port may be 0
  * @param oidc empty if the node accepts no tokens
  * @param foundingNodes the first members of the metadata group, with the addresses of their Raft ports
@@ -40,6 +41,7 @@ public record NodeConfig(
         String clusterId,
         int nodeId,
         String rack,
+        String previousRack,
         Path dataDirectory,
         Addresses addresses,
         Optional<KafkaListenerConfig> kafka,
@@ -245,6 +247,7 @@ public record NodeConfig(
                     text(ConfigKeys.CLUSTER_ID),
                     number(ConfigKeys.NODE_ID),
                     text(ConfigKeys.NODE_RACK),
+                    text(ConfigKeys.NODE_RACK_PREVIOUS),
                     path(ConfigKeys.DATA_DIR),
                     addresses.addresses(),
                     kafka(addresses),

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.leadership;
 
+import io.raftlog.metadata.LeaderPreference;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
@@ -93,9 +94,11 @@ public final class LeaderBalancer {
         noOps.values().removeIf(CompletableFuture::isDone);
         passesSinceTransfer.replaceAll((group, passes) -> passes + 1);
         passesSinceTransfer.values().removeIf(passes -> passes > RETURN_WINDOW_PASSES);
-        for (RegisteredTopic topic : images.get().topics().values()) {
+        MetadataImage image = images.get();
+        for (RegisteredTopic topic : image.topics().values()) {
+            var preference = new LeaderPreference(image, topic);
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                int preferred = topic.partitions().get(partition).preferredLeader();
+                int preferred = preference.bestLeader(partition, node -> node == nodeId || mayLead.test(node));
                 PartitionId id = topic.partitionId(partition);
                 if (isMoving(id, preferred) || !mayTakeOver(id, preferred)) {
                     eligiblePasses.remove(id.asUuid());

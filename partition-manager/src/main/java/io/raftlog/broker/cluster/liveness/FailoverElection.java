@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,17 +30,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class FailoverElection {
     private static final int MAX_BACKOFF_DOUBLINGS = 4;
+    /** The grant of a pre-vote, the vote, and the first entry of the new leader cross the network in turn. */
+    private static final int ROUND_TRIPS_TO_ELECT = 3;
 
     private final int self;
     private final int suspectId;
     private final LivenessSettings settings;
+    private final LongSupplier roundTripMs;
     private final Map<UUID, LeaderlessGroup> leaderless = new HashMap<>();
     private Map<UUID, ElectableReplica> replicas = Map.of();
 
-    FailoverElection(int self, int suspectId, LivenessSettings settings) {
+    FailoverElection(int self, int suspectId, LivenessSettings settings, LongSupplier roundTripMs) {
         this.self = self;
         this.suspectId = suspectId;
         this.settings = settings;
+        this.roundTripMs = roundTripMs;
     }
 
     /** A group whose leader is suspected. */
@@ -126,7 +131,9 @@ final class FailoverElection {
     }
 
     private long electionTimeoutMs() {
-        return settings.electionTimeoutMs() + ElectionTimeoutMargin.extraMs(leaderless.size());
+        return settings.electionTimeoutMs()
+                + ROUND_TRIPS_TO_ELECT * roundTripMs.getAsLong()
+                + ElectionTimeoutMargin.extraMs(leaderless.size());
     }
 
     /** Whether every group is waiting for a pre-vote response or for an election. */

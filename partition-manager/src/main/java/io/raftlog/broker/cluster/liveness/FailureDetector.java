@@ -41,6 +41,7 @@ final class FailureDetector {
     private final int self;
     private final LivenessSettings settings;
     private final Map<Integer, Peer> peers = new TreeMap<>();
+    private long roundTripMs;
 
     /** A pre-vote request to send to {@code nodes}. The caller must then call {@link #receivePreVotes} exactly once. */
     record PendingPreVote(Set<Integer> nodes, PreVoteRequest request, Duration timeout) {}
@@ -62,7 +63,7 @@ final class FailureDetector {
         Peer(int nodeId, long nowMs) {
             this.nodeId = nodeId;
             this.heartbeats = new PeerHeartbeats(settings, nowMs);
-            this.election = new FailoverElection(self, nodeId, settings);
+            this.election = new FailoverElection(self, nodeId, settings, () -> roundTripMs);
         }
     }
 
@@ -102,6 +103,35 @@ final class FailureDetector {
         }
     }
 
+    /** Returns the nodes to ping now. The caller reports each response to {@link #onPingResponse}. */
+    List<Integer> startPings(long nowMs) {
+        List<Integer> due = new ArrayList<>();
+        peers.forEach((node, peer) -> {
+            if (peer.heartbeats.signal(nowMs) == PeerSignal.HEARD
+                    && peer.heartbeats.roundTrip().startPing(nowMs)) {
+                due.add(node);
+            }
+        });
+        return due;
+    }
+
+    void onPingResponse(int node, long elapsedMs) {
+        Peer peer = peers.get(node);
+        if (peer != null) {
+            peer.heartbeats.roundTrip().onResponse(elapsedMs);
+            roundTripMs = peers.values().stream()
+                    .filter(other -> !other.suspected)
+                    .mapToLong(other -> other.heartbeats.roundTrip().estimateMs())
+                    .max()
+                    .orElse(0);
+        }
+    }
+
+    /** The round-trip time to the farthest node that is not suspected. It is added to the timeouts of a failover. */
+    long roundTripMs() {
+        return roundTripMs;
+    }
+
     /** Updates the suspicions and returns the pre-vote requests to send. Must be called periodically. */
     List<PendingPreVote> tick(Supplier<List<ElectableReplica>> replicas, long nowMs) {
         List<PendingPreVote> requests = new ArrayList<>();
@@ -119,7 +149,7 @@ final class FailureDetector {
                     requests.add(new PendingPreVote(
                             others,
                             new PreVoteRequest(self, node, candidacies),
-                            Duration.ofMillis(peer.preVoteTimeoutMs)));
+                            Duration.ofMillis(peer.preVoteTimeoutMs + roundTripMs)));
                 }
             }
         });
@@ -141,7 +171,7 @@ final class FailureDetector {
             peer.nextCheckMs = nowMs;
             peer.confirmationNote = "";
             peer.preVoteTimeoutMs = MIN_PRE_VOTE_TIMEOUT_MS;
-            peer.election = new FailoverElection(self, peer.nodeId, settings);
+            peer.election = new FailoverElection(self, peer.nodeId, settings, () -> roundTripMs);
         }
         peer.suspected = suspect;
     }

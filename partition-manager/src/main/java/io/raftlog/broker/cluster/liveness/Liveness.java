@@ -70,6 +70,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
 
     private volatile List<PeerHealth> peers = List.of();
     private volatile Set<Integer> suspects = Set.of();
+    private volatile long roundTripMs;
     /** The last heartbeat of each node. */
     private final Map<Integer, PeerLinks.Beat> lastBeats = new ConcurrentHashMap<>();
 
@@ -122,11 +123,15 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         if (earlier != null) {
             return earlier;
         }
-        // A pre-vote request without groups serves as a ping.
-        links.requestPreVotes(node, new PreVoteRequest(self, node, List.of()), PROBE_TIMEOUT.multipliedBy(2))
-                .whenComplete((response, failure) -> probe.complete(failure == null));
-        return probe.completeOnTimeout(true, PROBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        Duration timeout = PROBE_TIMEOUT.plusMillis(roundTripMs);
+        ping(node, timeout.multipliedBy(2)).whenComplete((response, failure) -> probe.complete(failure == null));
+        return probe.completeOnTimeout(true, timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((alive, failure) -> probes.remove(node, probe));
+    }
+
+    /** A pre-vote request that names its receiver as the suspect serves as a ping. */
+    private CompletableFuture<PreVoteResponse> ping(int node, Duration timeout) {
+        return links.requestPreVotes(node, new PreVoteRequest(self, node, List.of()), timeout);
     }
 
     /** The state of the other nodes, in the order of their ids. */
@@ -196,6 +201,10 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
 
     /** Handles a pre-vote request of another node. */
     public CompletableFuture<PreVoteResponse> handlePreVote(PreVoteRequest request) {
+        if (request.suspectId() == self) {
+            // Answer a ping at once, because listing the replicas would count as distance.
+            return CompletableFuture.completedFuture(PreVoteResponse.suspectIsAlive());
+        }
         return CompletableFuture.supplyAsync(
                 () -> detector.handlePreVote(request, replicas.all(), clock.nowMs()), this::submit);
     }
@@ -247,6 +256,17 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         List<PendingPreVote> requests = detector.tick(replicas::all, nowMs);
         publish(detector.peerHealth(nowMs));
         requests.forEach(this::requestPreVotes);
+        detector.startPings(nowMs).forEach(this::measureRoundTrip);
+        roundTripMs = detector.roundTripMs();
+    }
+
+    private void measureRoundTrip(int node) {
+        long sentNanos = System.nanoTime();
+        // A ping that fails says nothing about the distance, so it is ignored.
+        ping(node, RoundTrip.PING_INTERVAL).thenRun(() -> {
+            long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sentNanos);
+            submit(() -> detector.onPingResponse(node, elapsedMs));
+        });
     }
 
     private void publish(List<PeerHealth> now) {

@@ -25,7 +25,11 @@ final class PeerHeartbeats {
 
     private static final long NEVER = -1;
 
+    /** Reopening a stream takes one round trip each for TCP, TLS, the port's handshake and the first heartbeat. */
+    private static final int ROUND_TRIPS_TO_RECONNECT = 4;
+
     private final LivenessSettings settings;
+    private final RoundTrip roundTrip = new RoundTrip();
     private final long monitoredSinceMs;
     private long incarnation;
     private long lastHeartbeatMs;
@@ -71,10 +75,18 @@ final class PeerHeartbeats {
             return PeerSignal.GONE;
         } else if (incarnation == 0) {
             return PeerSignal.UNKNOWN;
-        } else if (brokenAtMs != NEVER && nowMs - brokenAtMs >= settings.reconnectTimeoutMs()) {
+        } else if (brokenAtMs != NEVER && nowMs - brokenAtMs >= reconnectTimeoutMs()) {
             return PeerSignal.GONE;
         }
         return nowMs - lastHeartbeatMs < settings.silenceMs() ? PeerSignal.HEARD : PeerSignal.SILENT;
+    }
+
+    private long reconnectTimeoutMs() {
+        return settings.reconnectTimeoutMs() + ROUND_TRIPS_TO_RECONNECT * roundTrip.estimateMs();
+    }
+
+    RoundTrip roundTrip() {
+        return roundTrip;
     }
 
     /** Whether the node is alive, or has not been monitored long enough to know. */

@@ -35,6 +35,7 @@ public final class Registration {
     private static final Duration IDLE_DELAY = Duration.ofDays(1);
 
     private final RegisteredNode node;
+    private final String previousRack;
     private final MetadataReplica replica;
     private final MetadataGroup group;
     private final LatestMetadata images;
@@ -46,12 +47,14 @@ public final class Registration {
     private String lastWaitReason = "";
 
     /**
+     * @param previousRack a rack that the node may leave; empty for none
      * @param replica this node's replica of the metadata group, which the registration opens if necessary
      * @param startsEnforcing whether the cluster starts in the mode {@code enforce} if no node has registered yet
      * @param firstAdmin creates a user before this node serves, if the cluster has never had one
      */
     public Registration(
             RegisteredNode node,
+            String previousRack,
             MetadataReplica replica,
             MetadataGroup group,
             LatestMetadata images,
@@ -59,6 +62,7 @@ public final class Registration {
             BooleanSupplier startsEnforcing,
             Optional<Command> firstAdmin) {
         this.node = node;
+        this.previousRack = previousRack;
         this.replica = replica;
         this.group = group;
         this.images = images;
@@ -115,7 +119,7 @@ public final class Registration {
                 return Duration.ZERO;
             }
             raiseNewCluster();
-            Command register = Commands.registerNode(node, Format.NEWEST_LEVEL);
+            Command register = Commands.leavingRack(Commands.registerNode(node, Format.NEWEST_LEVEL), previousRack);
             MetadataReply reply =
                     propose(startsEnforcing.getAsBoolean() ? Commands.startsEnforcing(register) : register);
             if (reply instanceof MetadataReply.Refused refused) {

@@ -5,6 +5,7 @@ import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.LocalReplicas;
 import io.raftlog.broker.storage.NewReplicas;
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.LeaderPreference;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredNode;
@@ -236,8 +237,10 @@ public final class ReplicaReconciler {
         obsolete.addAll(found);
     }
 
+    /** The preferred leader comes first, because the first member starts the first election. */
     private static List<RaftMember> members(PartitionId id, MetadataImage image) {
-        return image.topic(id.topicId()).orElseThrow().partitions().get(id.partition()).replicas().stream()
+        var preference = new LeaderPreference(image, image.topic(id.topicId()).orElseThrow());
+        return preference.replicas(id.partition()).stream()
                 .map(replica -> image.node(replica)
                         .map(RegisteredNode::raftAddress)
                         .map(address -> new RaftMember(replica, address))

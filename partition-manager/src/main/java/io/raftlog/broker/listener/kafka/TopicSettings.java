@@ -52,7 +52,8 @@ final class TopicSettings implements ConfigResources {
                 TopicConfigs.values(TopicConfigs.effective(Map.of(), replicationFactor, nodeDefaults));
         Map<String, Object> values = TopicConfigs.values(set);
         return DEFINITIONS.configKeys().values().stream()
-                .filter(key -> !key.internalConfig || set.containsKey(key.name))
+                .filter(key -> set.containsKey(key.name)
+                        || !(key.internalConfig || key.name.equals(TopicConfigs.LEADER_RACKS)))
                 .sorted(Comparator.comparing(key -> key.name))
                 .map(key -> setting(key, set.containsKey(key.name), values, defaults))
                 .toList();

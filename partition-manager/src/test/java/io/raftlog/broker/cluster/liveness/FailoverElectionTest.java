@@ -36,7 +36,7 @@ class FailoverElectionTest {
                 .mapToObj(group -> new ElectableReplica(
                         new UUID(7, group), DEAD, Set.of(DEAD, 2, 3), new EntryPosition(4, 9), false))
                 .toList();
-        var election = new FailoverElection(2, DEAD, SETTINGS);
+        var election = new FailoverElection(2, DEAD, SETTINGS, () -> 0);
         election.observe(replicas, 0);
         var granted = new PreVoteResponse(false, Collections.nCopies(groups, PreVote.GRANTED));
         assertThat(election.receivePreVotes(election.preVotesToRequest(50), Map.of(3, granted), 50))

@@ -1,0 +1,86 @@
+package io.raftlog.broker.cluster.liveness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.cluster.liveness.FailureDetector.PendingPreVote;
+import io.raftlog.broker.cluster.liveness.PreVoteResponse.PreVote;
+import io.raftlog.broker.config.LivenessSettings;
+import io.raftlog.raft.EntryPosition;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests that the timeouts of the failure detector follow the distance between the nodes. */
+class RoundTripTest {
+    private static final int LEADER = 1;
+    private static final int OTHER = 3;
+    private static final List<ElectableReplica> REPLICAS =
+            List.of(new ElectableReplica(new UUID(7, 7), LEADER, Set.of(1, 2, 3), new EntryPosition(4, 9), false));
+
+    private final FailureDetector detector = new FailureDetector(2, LivenessSettings.of(Duration.ofMinutes(1)));
+
+    RoundTripTest() {
+        detector.monitor(Set.of(LEADER, OTHER), 0);
+        detector.onHeartbeat(LEADER, 1, 0);
+        detector.onHeartbeat(OTHER, 1, 0);
+    }
+
+    @Test
+    void eachLiveNodeIsPingedOnceInAnInterval() {
+        assertThat(detector.startPings(0)).containsExactly(LEADER, OTHER);
+        assertThat(detector.startPings(1_999)).isEmpty();
+
+        detector.refused(LEADER, "nothing listens", 1_999);
+
+        assertThat(detector.startPings(2_000)).containsExactly(OTHER);
+    }
+
+    @Test
+    void slowResponsesCountOnlyIfTheyPersistAndOnlyUpToALimit() {
+        detector.onPingResponse(OTHER, 900);
+        detector.onPingResponse(OTHER, 900);
+        assertThat(detector.roundTripMs()).isZero();
+
+        detector.onPingResponse(OTHER, 900);
+        assertThat(detector.roundTripMs()).isEqualTo(RoundTrip.MAX_MS);
+
+        detector.onPingResponse(OTHER, 20);
+        assertThat(detector.roundTripMs()).isEqualTo(20);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,SUSPECTED", "100,HEARD"})
+    void aDistantNodeGetsTimeToReconnect(long roundTripMs, PeerHealth.State state) {
+        distance(LEADER, roundTripMs);
+
+        detector.broken(LEADER, "reset", 0);
+
+        assertThat(detector.peerHealth(450).get(0).state()).isEqualTo(state);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,150,1", "200,350,0"})
+    void aCandidateWaitsLongerForDistantVoters(long roundTripMs, long preVoteTimeoutMs, int retries) {
+        distance(OTHER, roundTripMs);
+        detector.refused(LEADER, "nothing listens", 0);
+        detector.tick(() -> REPLICAS, 0);
+
+        PendingPreVote first = detector.tick(() -> REPLICAS, 100).get(0);
+        var granted = Map.of(OTHER, new PreVoteResponse(false, List.of(PreVote.GRANTED)));
+
+        assertThat(first.timeout()).hasMillis(preVoteTimeoutMs);
+        assertThat(detector.receivePreVotes(first.request(), granted, 100)).hasSize(1);
+        assertThat(detector.tick(() -> REPLICAS, 800)).hasSize(retries);
+    }
+
+    private void distance(int node, long roundTripMs) {
+        for (int ping = 0; ping < 3; ping++) {
+            detector.onPingResponse(node, roundTripMs);
+        }
+    }
+}
