@@ -239,6 +239,12 @@
         <artifactId>jose4j</artifactId>
         <version>${jose4j.version}</version>
       </dependency>
+      <!-- The version that Kafka's coordinator uses. -->
+      <dependency>
+        <groupId>org.pcollections</groupId>
+        <artifactId>pcollections</artifactId>
+        <version>4.0.2</version>
+      </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>

@@ -7,11 +7,14 @@ import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.leadership.LeaderBalancer;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.leadership.RefusalHandover;
+import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
+import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.cluster.placement.HostedMetadataReplica;
 import io.raftlog.broker.cluster.placement.LevelRaiser;
 import io.raftlog.broker.cluster.placement.MembershipReports;
 import io.raftlog.broker.cluster.placement.MetadataReplica;
 import io.raftlog.broker.cluster.placement.MetadataVoters;
+import io.raftlog.broker.cluster.placement.PlannerTask;
 import io.raftlog.broker.cluster.placement.Registration;
 import io.raftlog.broker.cluster.placement.ReplicaMover;
 import io.raftlog.broker.cluster.placement.ReplicaReconciler;
@@ -23,14 +26,17 @@ import io.raftlog.broker.storage.ReplicaCapacity;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.plan.PlanInputs;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.partition.LocalPartition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,6 +63,7 @@ final class BackgroundTasks implements AutoCloseable {
     private final PeriodicTask handoverTask;
     private final LogMaintenance logs;
     private final PeriodicTask moverTask;
+    private final PeriodicTask plannerTask;
     private final PeriodicTask votersTask;
     private final PeriodicTask portCheckTask;
     private final PeriodicTask clientPortCheckTask;
@@ -133,6 +140,24 @@ final class BackgroundTasks implements AutoCloseable {
         });
         ReplicaMover mover = new ReplicaMover(nodeId, groups, consensus.reports()::report, transfer);
         this.moverTask = node.tasks().create("replica-mover", () -> mover.run(images.latest()));
+        PlannerTask planner = new PlannerTask(
+                () -> consensus.metadata().leaderId() == nodeId,
+                images::latest,
+                () -> planInputs(nodeId, images.latest(), consensus.liveness()),
+                consensus.reports());
+        this.plannerTask = node.tasks().create("planner", planner::run);
+    }
+
+    private static PlanInputs planInputs(int nodeId, MetadataImage image, Liveness liveness) {
+        return new PlanInputs(
+                image.nodes().keySet().stream().filter(liveness::suspects).collect(Collectors.toSet()),
+                Map.of(),
+                Map.of(),
+                // Only other nodes report their partitions, so this node leads the rest, if any node does.
+                partition -> liveness.leaders()
+                        .find(partition)
+                        .map(LeaderAndEpoch::nodeId)
+                        .orElse(nodeId));
     }
 
     private static Registration registration(NodeContext node, Storage storage, Consensus consensus, Serving serving)
@@ -184,11 +209,13 @@ final class BackgroundTasks implements AutoCloseable {
                 }
                 reconcileTask.wake();
                 moverTask.wake();
+                plannerTask.wake();
             });
             reconcileTask.wake();
             balancerTask.wake();
             logs.start();
             moverTask.wake();
+            plannerTask.wake();
             votersTask.wake();
             levelTask.wake();
             clientPortCheckTask.wake();
@@ -210,6 +237,7 @@ final class BackgroundTasks implements AutoCloseable {
     void stopBalancing() {
         balancerTask.interrupt();
         moverTask.interrupt();
+        plannerTask.interrupt();
         votersTask.interrupt();
         levelTask.interrupt();
     }
@@ -224,6 +252,7 @@ final class BackgroundTasks implements AutoCloseable {
         handoverTask.interrupt();
         diskSpaceTask.close();
         moverTask.interrupt();
+        plannerTask.interrupt();
         votersTask.interrupt();
         levelTask.interrupt();
         reconcileTask.close();

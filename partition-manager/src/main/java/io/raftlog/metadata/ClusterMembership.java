@@ -2,7 +2,6 @@ package io.raftlog.metadata;
 
 import io.raftlog.model.PartitionId;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -10,18 +9,19 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
 
 /**
  * The state of the membership changes in progress: nodes and replicas that are being added or removed.
  *
- * <p>Immutable.
+ * <p>Immutable. The maps are persistent, so a change copies only the path to its entry.
  *
  * @param states the states of the nodes that are not {@link NodeState#ACTIVE}
- * @param reassignments the reassignments in progress, in the order in which they were requested
+ * @param reassignments the reassignments in progress, in the order of their partition ids
  * @param departed by partition, the nodes that must delete their replica and have not yet reported the deletion
  * @param blank by partition, the nodes whose replica is new and has not yet reported any entries. An empty replica that
  *     is not listed here has lost data
@@ -48,12 +48,17 @@ public record ClusterMembership(
             RepairState.NONE);
 
     public ClusterMembership {
-        states = Collections.unmodifiableSortedMap(new TreeMap<>(states));
-        reassignments = Collections.unmodifiableMap(new LinkedHashMap<>(reassignments));
-        departed = Collections.unmodifiableMap(new LinkedHashMap<>(departed));
-        blank = Collections.unmodifiableMap(new LinkedHashMap<>(blank));
-        lostMetadata = Collections.unmodifiableSortedMap(new TreeMap<>(lostMetadata));
-        removed = Collections.unmodifiableSortedMap(new TreeMap<>(removed));
+        states = persistent(states);
+        reassignments = persistent(reassignments);
+        departed = persistent(departed);
+        blank = persistent(blank);
+        lostMetadata = persistent(lostMetadata);
+        removed = persistent(removed);
+    }
+
+    /** Returns the map itself if it is persistent already. */
+    private static <K extends Comparable<K>, V> TreePMap<K, V> persistent(Map<K, V> map) {
+        return TreePMap.fromSortedMap(map instanceof SortedMap<K, V> sorted ? sorted : new TreeMap<>(map));
     }
 
     public NodeState state(int nodeId) {
@@ -103,21 +108,21 @@ public record ClusterMembership(
 
     /** A mutable copy of the membership, which is valid only during one call of {@link #with}. */
     static final class Editor {
-        private final SortedMap<Integer, NodeState> states;
-        private final Map<PartitionId, Reassignment> reassignments;
-        private final Map<PartitionId, SortedSet<Integer>> departed;
-        private final Map<PartitionId, SortedSet<Integer>> blank;
-        private final SortedMap<Integer, UUID> lostMetadata;
-        private final SortedMap<Integer, UUID> removed;
+        private TreePMap<Integer, NodeState> states;
+        private TreePMap<PartitionId, Reassignment> reassignments;
+        private TreePMap<PartitionId, SortedSet<Integer>> departed;
+        private TreePMap<PartitionId, SortedSet<Integer>> blank;
+        private TreePMap<Integer, UUID> lostMetadata;
+        private TreePMap<Integer, UUID> removed;
         private RepairState repair;
 
         private Editor(ClusterMembership from) {
-            states = new TreeMap<>(from.states);
-            reassignments = new LinkedHashMap<>(from.reassignments);
-            departed = new LinkedHashMap<>(from.departed);
-            blank = new LinkedHashMap<>(from.blank);
-            lostMetadata = new TreeMap<>(from.lostMetadata);
-            removed = new TreeMap<>(from.removed);
+            states = persistent(from.states);
+            reassignments = persistent(from.reassignments);
+            departed = persistent(from.departed);
+            blank = persistent(from.blank);
+            lostMetadata = persistent(from.lostMetadata);
+            removed = persistent(from.removed);
             repair = from.repair;
         }
 
@@ -127,34 +132,34 @@ public record ClusterMembership(
 
         void setState(int nodeId, NodeState state) {
             if (state == NodeState.ACTIVE) {
-                states.remove(nodeId);
+                states = states.minus(nodeId);
             } else {
-                states.put(nodeId, state);
+                states = states.plus(nodeId, state);
             }
         }
 
         void remove(int nodeId, UUID directoryId) {
-            states.remove(nodeId);
-            lostMetadata.remove(nodeId);
-            removed.put(nodeId, directoryId);
+            states = states.minus(nodeId);
+            lostMetadata = lostMetadata.minus(nodeId);
+            removed = removed.plus(nodeId, directoryId);
             repair = repair.withMaintenance(nodeId, 0);
             forgetReplicas(nodeId);
         }
 
         void forgetReplicas(int nodeId) {
-            forget(departed, nodeId);
-            forget(blank, nodeId);
+            departed = without(departed, nodeId);
+            blank = without(blank, nodeId);
         }
 
         void reassign(Reassignment changed) {
-            reassignments.put(changed.partition(), changed);
+            reassignments = reassignments.plus(changed.partition(), changed);
             if (changed.isRebuild()) {
-                forget(blank, changed.partition(), changed.incoming());
+                blank = without(blank, changed.partition(), changed.incoming());
             }
         }
 
         void endReassignment(PartitionId partition) {
-            reassignments.remove(partition);
+            reassignments = reassignments.minus(partition);
         }
 
         /**
@@ -163,11 +168,11 @@ public record ClusterMembership(
          * removed from {@code blank}.
          */
         void keepReplicas(PartitionId partition, List<Integer> nodeIds) {
-            nodeIds.forEach(nodeId -> forget(departed, partition, nodeId));
+            nodeIds.forEach(nodeId -> departed = without(departed, partition, nodeId));
             blank.getOrDefault(partition, Collections.emptySortedSet()).stream()
                     .filter(nodeId -> !nodeIds.contains(nodeId))
                     .toList()
-                    .forEach(nodeId -> forget(blank, partition, nodeId));
+                    .forEach(nodeId -> blank = without(blank, partition, nodeId));
         }
 
         /**
@@ -175,9 +180,9 @@ public record ClusterMembership(
          */
         void addBlank(RegisteredTopic topic, int firstPartition) {
             for (int i = firstPartition; i < topic.partitions().size(); i++) {
-                SortedSet<Integer> replicas =
-                        new TreeSet<>(topic.partitions().get(i).replicas());
-                blank.put(topic.partitionId(i), Collections.unmodifiableSortedSet(replicas));
+                blank = blank.plus(
+                        topic.partitionId(i),
+                        TreePSet.from(topic.partitions().get(i).replicas()));
             }
         }
 
@@ -186,18 +191,19 @@ public record ClusterMembership(
          * loss.
          */
         void markWritten(int nodeId, Set<PartitionId> partitions) {
-            partitions.forEach(partition -> forget(blank, partition, nodeId));
+            partitions.forEach(partition -> blank = without(blank, partition, nodeId));
         }
 
         /** Records that the node has left the partition's Raft group and may delete its replica. */
         void leave(PartitionId partition, int nodeId) {
-            SortedSet<Integer> left = new TreeSet<>(departed.getOrDefault(partition, Collections.emptySortedSet()));
-            left.add(nodeId);
-            departed.put(partition, Collections.unmodifiableSortedSet(left));
+            departed = departed.plus(
+                    partition,
+                    TreePSet.from(departed.getOrDefault(partition, Collections.emptySortedSet()))
+                            .plus(nodeId));
         }
 
         void replicaDeleted(PartitionId partition, int nodeId) {
-            forget(departed, partition, nodeId);
+            departed = without(departed, partition, nodeId);
         }
 
         /**
@@ -207,35 +213,49 @@ public record ClusterMembership(
          * @param directoryId the data directory of the new replica
          */
         void loseMetadata(int nodeId, UUID directoryId) {
-            lostMetadata.put(nodeId, directoryId);
-            removed.remove(nodeId);
+            lostMetadata = lostMetadata.plus(nodeId, directoryId);
+            removed = removed.minus(nodeId);
         }
 
         void metadataReplicaRemoved(int nodeId) {
-            lostMetadata.remove(nodeId);
+            lostMetadata = lostMetadata.minus(nodeId);
         }
 
         /**
          * Drops all state of a deleted topic. The topic's tombstone is enough to make all nodes delete their replicas.
          */
         void forgetTopic(UUID topicId) {
-            reassignments.keySet().removeIf(partition -> partition.topicId().equals(topicId));
-            departed.keySet().removeIf(partition -> partition.topicId().equals(topicId));
-            blank.keySet().removeIf(partition -> partition.topicId().equals(topicId));
+            reassignments = withoutTopic(reassignments, topicId);
+            departed = withoutTopic(departed, topicId);
+            blank = withoutTopic(blank, topicId);
         }
 
-        private static void forget(Map<PartitionId, SortedSet<Integer>> of, int nodeId) {
-            Set.copyOf(of.keySet()).forEach(partition -> forget(of, partition, nodeId));
+        private static <V> TreePMap<PartitionId, V> withoutTopic(TreePMap<PartitionId, V> of, UUID topicId) {
+            return of.minusAll(
+                    of.subMap(new PartitionId(topicId, 0), true, new PartitionId(topicId, Integer.MAX_VALUE - 1), true)
+                            .keySet());
         }
 
-        private static void forget(Map<PartitionId, SortedSet<Integer>> of, PartitionId partition, int nodeId) {
-            SortedSet<Integer> left = new TreeSet<>(of.getOrDefault(partition, Collections.emptySortedSet()));
-            left.remove(nodeId);
-            if (left.isEmpty()) {
-                of.remove(partition);
-            } else {
-                of.put(partition, Collections.unmodifiableSortedSet(left));
+        private static TreePMap<PartitionId, SortedSet<Integer>> without(
+                TreePMap<PartitionId, SortedSet<Integer>> of, int nodeId) {
+            TreePMap<PartitionId, SortedSet<Integer>> rest = of;
+            for (Map.Entry<PartitionId, SortedSet<Integer>> replicas : of.entrySet()) {
+                if (replicas.getValue().contains(nodeId)) {
+                    rest = without(rest, replicas.getKey(), nodeId);
+                }
             }
+            return rest;
+        }
+
+        private static TreePMap<PartitionId, SortedSet<Integer>> without(
+                TreePMap<PartitionId, SortedSet<Integer>> of, PartitionId partition, int nodeId) {
+            SortedSet<Integer> nodeIds = of.get(partition);
+            if (nodeIds == null || !nodeIds.contains(nodeId)) {
+                return of;
+            }
+            return nodeIds.size() == 1
+                    ? of.minus(partition)
+                    : of.plus(partition, TreePSet.fromSortedSet(nodeIds).minus(nodeId));
         }
     }
 }

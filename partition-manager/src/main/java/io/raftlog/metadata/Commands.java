@@ -18,12 +18,14 @@ import io.raftlog.metadata.v1.Maintenance;
 import io.raftlog.metadata.v1.Move;
 import io.raftlog.metadata.v1.MoveReplicas;
 import io.raftlog.metadata.v1.OpenGroupLog;
+import io.raftlog.metadata.v1.PlanMoves;
 import io.raftlog.metadata.v1.RaiseLevel;
 import io.raftlog.metadata.v1.Recover;
 import io.raftlog.metadata.v1.RegisterNode;
 import io.raftlog.metadata.v1.RemoveNode;
 import io.raftlog.metadata.v1.ReplicaOfNode;
 import io.raftlog.metadata.v1.ReplicasOfNode;
+import io.raftlog.metadata.v1.StartMoves;
 import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
@@ -32,6 +34,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Factory methods for the commands of the metadata group. The commands are documented in {@code metadata.proto} and
@@ -52,6 +56,9 @@ public final class Commands {
 
     /** The cluster level that introduced nodes that are down or in maintenance, and paused moves. */
     public static final int REPAIR_LEVEL = 2;
+
+    /** The maximum number of moves in one command. It bounds how long the command holds the apply thread. */
+    static final int MAX_MOVES = 1_000;
 
     private Commands() {}
 
@@ -227,6 +234,27 @@ public final class Commands {
 
     public static Command moveReplicas(List<Move> moves) {
         return command(change().setMoveReplicas(MoveReplicas.newBuilder().addAllMoves(moves)));
+    }
+
+    /** Returns the commands that queue the moves of a plan, in pieces; none if it is empty. */
+    public static List<Command> planMoves(List<PlannedMove> moves) {
+        return pieces(moves.stream().map(MetadataCodec::toProto).toList())
+                .map(piece ->
+                        command(change().setPlanMoves(PlanMoves.newBuilder().addAllMoves(piece))))
+                .toList();
+    }
+
+    /** Returns the commands that start queued reassignments, in pieces; none if the list is empty. */
+    public static List<Command> startMoves(List<Reassignment> queued) {
+        return pieces(queued.stream().map(MetadataCodec::toProto).toList())
+                .map(piece ->
+                        command(change().setStartMoves(StartMoves.newBuilder().addAllSteps(piece))))
+                .toList();
+    }
+
+    private static <T> Stream<List<T>> pieces(List<T> moves) {
+        return IntStream.iterate(0, first -> first < moves.size(), first -> first + MAX_MOVES)
+                .mapToObj(first -> moves.subList(first, Math.min(moves.size(), first + MAX_MOVES)));
     }
 
     public static Command cancelMove(PartitionId partition) {

@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Applies the commands that change replica assignments and node states.
@@ -36,6 +37,10 @@ final class MembershipRules {
     Decision decide(ChangeMembership change) {
         return switch (change.getChangeCase()) {
             case MOVE_REPLICAS -> moveReplicas(change.getMoveReplicas().getMovesList());
+            case PLAN_MOVES ->
+                forEach(change.getPlanMoves().getMovesList(), move -> moves.queue(MetadataCodec.fromProto(move)));
+            case START_MOVES ->
+                forEach(change.getStartMoves().getStepsList(), step -> moves.start(MetadataCodec.fromProto(step)));
             case CANCEL_MOVE -> cancelMove(PartitionIds.fromProto(change.getCancelMove()));
             case REBUILD_REPLICA -> rebuildReplica(change.getRebuildReplica());
             case STEP_DONE -> stepDone(MetadataCodec.fromProto(change.getStepDone()));
@@ -55,9 +60,25 @@ final class MembershipRules {
         };
     }
 
+    private <T> Decision forEach(List<T> piece, Consumer<T> apply) {
+        if (piece.size() > Commands.MAX_MOVES) {
+            return tooManyMoves(piece.size());
+        }
+        piece.forEach(apply);
+        return moves.settled();
+    }
+
+    private Decision tooManyMoves(int count) {
+        return refuse(
+                ErrorCode.LIMIT_EXCEEDED,
+                count + " moves exceed the limit of " + Commands.MAX_MOVES + " in one request",
+                "request them in several steps");
+    }
+
     private Decision moveReplicas(List<Move> requested) {
-        // Refuse a partition that is named twice, to bound the cost of a request: applying each move copies the whole
-        // immutable membership object.
+        if (requested.size() > Commands.MAX_MOVES) {
+            return tooManyMoves(requested.size());
+        }
         Set<PartitionId> moved = new HashSet<>();
         for (Move move : requested) {
             PartitionId partition = PartitionIds.fromProto(move.getPartition());
@@ -72,15 +93,15 @@ final class MembershipRules {
                 return draft.refused(refusal.get());
             }
             if (membership.reassignment(partition).isEmpty()) {
-                moves.towards(partition, move.getTargetList());
+                moves.towards(partition, move.getTargetList(), Reassignment.Reason.REQUESTED);
             }
         }
         return moves.settled();
     }
 
     private Optional<Refusal> check(PartitionId partition, List<Integer> target) {
-        List<Integer> current = draft.replicas().get(partition);
-        if (current == null) {
+        List<Integer> current = draft.replicas(partition);
+        if (current.isEmpty()) {
             return Optional.of(unknownPartition(partition));
         }
         Optional<Reassignment> inProgress = membership.reassignment(partition);
@@ -100,7 +121,7 @@ final class MembershipRules {
                     "a move keeps the number of replicas; it is " + current.size()));
         }
         for (int nodeId : target) {
-            if (!current.contains(nodeId) && !draft.activeNodes().contains(nodeId)) {
+            if (!current.contains(nodeId) && !draft.isActive(nodeId)) {
                 return Optional.of(draft.nodes().containsKey(nodeId) ? draining(nodeId) : unknownNode(nodeId));
             }
         }
@@ -108,7 +129,7 @@ final class MembershipRules {
     }
 
     private Decision cancelMove(PartitionId partition) {
-        if (!draft.replicas().containsKey(partition)) {
+        if (draft.replicas(partition).isEmpty()) {
             return draft.refused(unknownPartition(partition));
         }
         Reassignment inProgress = membership.reassignment(partition).orElse(null);
@@ -199,13 +220,13 @@ final class MembershipRules {
 
     private void added(Reassignment step) {
         if (!step.isRebuild()) {
-            List<Integer> current = draft.replicas().getOrDefault(step.partition(), List.of());
+            List<Integer> current = draft.replicas(step.partition());
             draft.setReplicas(step.partition(), step.appliedTo(current));
             if (step.outgoing() != Reassignment.NO_NODE) {
                 draft.change(it -> it.leave(step.partition(), step.outgoing()));
             }
         }
-        moves.towards(step.partition(), step.target());
+        moves.towards(step.partition(), step.target(), step.reason());
     }
 
     private Decision replicaDeleted(ReplicaOfNode replica) {
@@ -213,8 +234,6 @@ final class MembershipRules {
         int nodeId = replica.getNodeId();
         if (membership.hasLeft(partition, nodeId)) {
             draft.change(it -> it.replicaDeleted(partition, nodeId));
-            // Now that its old replica is deleted, the node may get a new replica of an under-replicated partition.
-            return moves.settled();
         }
         return draft.done();
     }
@@ -277,14 +296,6 @@ final class MembershipRules {
             } else if (inProgress.incoming() == nodeId && inProgress.phase() != Reassignment.Phase.REVERTING) {
                 moves.cancel(inProgress);
             }
-        }
-        List<PartitionId> unplaceable = moves.evacuate(nodeId);
-        if (!unplaceable.isEmpty()) {
-            return refuse(
-                    ErrorCode.INVALID_PLACEMENT,
-                    "there is no other node for " + unplaceable.size() + " of the replicas on node " + nodeId
-                            + ", starting with " + draft.before().nameOf(unplaceable.get(0)),
-                    "add a node first: raftlog local add, or start a server with a new node.id");
         }
         return moves.settled();
     }

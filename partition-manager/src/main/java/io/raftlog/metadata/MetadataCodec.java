@@ -15,6 +15,7 @@ import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.Done;
 import io.raftlog.metadata.v1.GroupLogEnd;
+import io.raftlog.metadata.v1.PlanMoves;
 import io.raftlog.metadata.v1.ProducerIds;
 import io.raftlog.metadata.v1.ProducerOfTransactions;
 import io.raftlog.metadata.v1.ReassignmentStep;
@@ -115,6 +116,8 @@ public final class MetadataCodec {
         switch (change.getChangeCase()) {
             case MOVE_REPLICAS ->
                 change.getMoveReplicas().getMovesList().forEach(move -> PartitionIds.fromProto(move.getPartition()));
+            case PLAN_MOVES -> change.getPlanMoves().getMovesList().forEach(MetadataCodec::fromProto);
+            case START_MOVES -> change.getStartMoves().getStepsList().forEach(MetadataCodec::fromProto);
             case CANCEL_MOVE -> PartitionIds.fromProto(change.getCancelMove());
             case REBUILD_REPLICA ->
                 PartitionIds.fromProto(change.getRebuildReplica().getPartition());
@@ -260,6 +263,7 @@ public final class MetadataCodec {
                 .setPhase(ReassignmentStep.Phase.valueOf(step.phase().name()))
                 .setTerm(step.term())
                 .addAllObsolete(step.obsolete())
+                .setReason(ReassignmentStep.Reason.valueOf(step.reason().name()))
                 .build();
     }
 
@@ -271,7 +275,25 @@ public final class MetadataCodec {
                 step.getOutgoing(),
                 Reassignment.Phase.valueOf(step.getPhase().name()),
                 step.getTerm(),
-                step.getObsoleteList());
+                step.getObsoleteList(),
+                Reassignment.Reason.valueOf(step.getReason().name()));
+    }
+
+    static PlanMoves.Entry toProto(PlannedMove move) {
+        return PlanMoves.Entry.newBuilder()
+                .setPartition(PartitionIds.toProto(move.partition()))
+                .addAllFrom(move.from())
+                .addAllTarget(move.target())
+                .setReason(ReassignmentStep.Reason.valueOf(move.reason().name()))
+                .build();
+    }
+
+    static PlannedMove fromProto(PlanMoves.Entry move) {
+        return new PlannedMove(
+                PartitionIds.fromProto(move.getPartition()),
+                move.getFromList(),
+                move.getTargetList(),
+                Reassignment.Reason.valueOf(move.getReason().name()));
     }
 
     static io.raftlog.metadata.v1.GroupRecord toProto(GroupRecord record) {

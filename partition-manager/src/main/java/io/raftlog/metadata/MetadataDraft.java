@@ -3,9 +3,9 @@ package io.raftlog.metadata;
 import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.Refusal;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A mutable copy of the metadata that is used while a command is decided, so that later rules see the effect of earlier
@@ -35,13 +34,14 @@ final class MetadataDraft {
 
     private final MetadataImage before;
     private final NavigableMap<Integer, RegisteredNode> nodes;
-    private final SortedMap<String, RegisteredTopic> topics;
+    /** The topics without {@link #changedReplicas}. */
+    private Topics topics;
     /**
      * The ids of deleted topics. The set may be large, so it is immutable and is copied only when a topic is deleted.
      */
     private Set<UUID> deletedTopics;
-    /** The replicas of all topics, computed lazily because most commands do not need them. */
-    private @Nullable Map<PartitionId, List<Integer>> replicas;
+    /** New replicas by topic and partition. They are collected, so that a topic is copied once for all of them. */
+    private final Map<UUID, Map<Integer, PartitionAssignment>> changedReplicas = new HashMap<>();
 
     private ClusterMembership membership;
     private GroupConfigs groupConfigs;
@@ -53,7 +53,7 @@ final class MetadataDraft {
     MetadataDraft(MetadataImage before) {
         this.before = before;
         nodes = new TreeMap<>(before.nodes());
-        topics = new TreeMap<>(before.topics());
+        topics = before.indexedTopics();
         deletedTopics = before.deletedTopics();
         membership = before.membership();
         groupConfigs = before.groupConfigs();
@@ -72,13 +72,8 @@ final class MetadataDraft {
         return Collections.unmodifiableNavigableMap(nodes);
     }
 
-    /** The topics, in the order of their names. */
-    Collection<RegisteredTopic> topics() {
-        return Collections.unmodifiableCollection(topics.values());
-    }
-
     Optional<RegisteredTopic> topic(UUID id) {
-        return before.topic(id).map(topic -> topics.get(topic.name()));
+        return topics().find(id);
     }
 
     /** Whether a topic with this id was deleted. */
@@ -90,28 +85,44 @@ final class MetadataDraft {
         return membership;
     }
 
-    /** The replica nodes of each partition, with the topics in the order of their names. */
-    Map<PartitionId, List<Integer>> replicas() {
-        Map<PartitionId, List<Integer>> all = replicas;
-        if (all == null) {
-            all = new LinkedHashMap<>();
-            for (RegisteredTopic topic : topics.values()) {
-                all.putAll(topic.replicas());
-            }
-            replicas = all;
-        }
-        return Collections.unmodifiableMap(all);
+    /** The nodes of a partition; empty if it does not exist. */
+    List<Integer> replicas(PartitionId partition) {
+        PartitionAssignment changed =
+                changedReplicas.getOrDefault(partition.topicId(), Map.of()).get(partition.partition());
+        return changed == null ? topics.replicas(partition) : changed.replicas();
     }
 
     boolean holds(PartitionId partition, int nodeId) {
-        return replicas().getOrDefault(partition, List.of()).contains(nodeId);
+        return replicas(partition).contains(nodeId);
     }
 
-    /** Nodes that may be given replicas. */
+    int replicasOn(int nodeId) {
+        return topics().load(nodeId).replicas();
+    }
+
+    /** The partitions with a replica on the node. This visits all partitions, so it is only for a lost disk or node. */
+    List<PartitionId> partitionsOn(Integer nodeId) {
+        List<PartitionId> held = new ArrayList<>();
+        for (RegisteredTopic topic : topics().byName().values()) {
+            for (int number = 0; number < topic.partitions().size(); number++) {
+                if (topic.partitions().get(number).replicas().contains(nodeId)) {
+                    held.add(topic.partitionId(number));
+                }
+            }
+        }
+        return held;
+    }
+
+    /** Whether the node may be given replicas. */
+    boolean isActive(int nodeId) {
+        return nodes.containsKey(nodeId)
+                && membership.state(nodeId) == NodeState.ACTIVE
+                && !membership.lostMetadata().containsKey(nodeId);
+    }
+
     NavigableSet<Integer> activeNodes() {
         NavigableSet<Integer> active = new TreeSet<>(nodes.keySet());
-        active.removeIf(nodeId -> membership.state(nodeId) != NodeState.ACTIVE
-                || membership.lostMetadata().containsKey(nodeId));
+        active.removeIf(nodeId -> !isActive(nodeId));
         return active;
     }
 
@@ -162,20 +173,20 @@ final class MetadataDraft {
 
     /** Deletes a topic and remembers its id. Beyond {@link #MAX_DELETED_TOPICS}, the oldest id is evicted. */
     void delete(RegisteredTopic topic) {
-        topics.remove(topic.name());
+        topics = topics().without(topic);
         Set<UUID> latest = new LinkedHashSet<>(deletedTopics);
         latest.add(topic.id());
         if (latest.size() > MAX_DELETED_TOPICS) {
             latest.remove(latest.iterator().next());
         }
         deletedTopics = latest;
-        replicas = null;
         change(it -> it.forgetTopic(topic.id()));
     }
 
     void setReplicas(PartitionId partition, List<Integer> nodeIds) {
-        RegisteredTopic topic = topic(partition.topicId()).orElseThrow();
-        put(topic.withReplicas(partition.partition(), new PartitionAssignment(nodeIds)));
+        changedReplicas
+                .computeIfAbsent(partition.topicId(), id -> new HashMap<>())
+                .put(partition.partition(), new PartitionAssignment(nodeIds));
         change(it -> it.keepReplicas(partition, nodeIds));
     }
 
@@ -216,7 +227,15 @@ final class MetadataDraft {
         MetadataImage next = version == before.version()
                 ? before
                 : new MetadataImage(
-                        version, level, nodes, membership, topics, deletedTopics, groupConfigs, access, nextProducerId);
+                        version,
+                        level,
+                        nodes,
+                        membership,
+                        topics(),
+                        deletedTopics,
+                        groupConfigs,
+                        access,
+                        nextProducerId);
         return new Decision(next, reply);
     }
 
@@ -226,9 +245,13 @@ final class MetadataDraft {
     }
 
     private void put(RegisteredTopic topic) {
-        topics.put(topic.name(), topic);
-        if (replicas != null) {
-            replicas.putAll(topic.replicas());
-        }
+        topics = topics().with(topic);
+    }
+
+    private Topics topics() {
+        changedReplicas.forEach((id, changed) ->
+                topics = topics.with(topics.find(id).orElseThrow().withReplicas(changed)));
+        changedReplicas.clear();
+        return topics;
     }
 }

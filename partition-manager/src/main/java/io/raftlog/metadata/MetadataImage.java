@@ -3,14 +3,12 @@ package io.raftlog.metadata;
 import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.model.PartitionId;
 import java.util.Collections;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * The metadata at one version, as this node knows it.
@@ -24,7 +22,7 @@ public final class MetadataImage {
             1,
             Collections.emptySortedMap(),
             ClusterMembership.NONE,
-            Collections.emptySortedMap(),
+            Topics.NONE,
             Set.of(),
             GroupConfigs.NONE,
             AccessImage.EMPTY,
@@ -34,8 +32,7 @@ public final class MetadataImage {
     private final int level;
     private final SortedMap<Integer, RegisteredNode> nodes;
     private final ClusterMembership membership;
-    private final SortedMap<String, RegisteredTopic> topics;
-    private final Map<UUID, RegisteredTopic> topicsById;
+    private final Topics topics;
     private final Set<UUID> deletedTopics;
     private final GroupConfigs groupConfigs;
     private final AccessImage access;
@@ -46,7 +43,7 @@ public final class MetadataImage {
             int level,
             SortedMap<Integer, RegisteredNode> nodes,
             ClusterMembership membership,
-            SortedMap<String, RegisteredTopic> topics,
+            Topics topics,
             Set<UUID> deletedTopics,
             GroupConfigs groupConfigs,
             AccessImage access,
@@ -55,9 +52,7 @@ public final class MetadataImage {
         this.level = level;
         this.nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
         this.membership = membership;
-        this.topics = Collections.unmodifiableSortedMap(new TreeMap<>(topics));
-        this.topicsById = topics.values().stream()
-                .collect(Collectors.toUnmodifiableMap(RegisteredTopic::id, Function.identity()));
+        this.topics = topics;
         // Consecutive images share this set, so the caller must not change it.
         this.deletedTopics = Collections.unmodifiableSet(deletedTopics);
         this.groupConfigs = groupConfigs;
@@ -99,20 +94,39 @@ public final class MetadataImage {
 
     /** The topics, by name. */
     public SortedMap<String, RegisteredTopic> topics() {
+        return topics.byName();
+    }
+
+    /** The topics with their indexes, from which a draft starts. */
+    Topics indexedTopics() {
         return topics;
     }
 
     public Optional<RegisteredTopic> topic(String name) {
-        return Optional.ofNullable(topics.get(name));
+        return Optional.ofNullable(topics().get(name));
     }
 
     public Optional<RegisteredTopic> topic(UUID id) {
-        return Optional.ofNullable(topicsById.get(id));
+        return topics.find(id);
     }
 
     public boolean contains(PartitionId partition) {
-        RegisteredTopic topic = topicsById.get(partition.topicId());
-        return topic != null && topic.hasPartition(partition.partition());
+        return !replicas(partition).isEmpty();
+    }
+
+    /** The nodes of a partition, the preferred leader first; empty if it does not exist. */
+    public List<Integer> replicas(PartitionId partition) {
+        return topics.replicas(partition);
+    }
+
+    /** The number of replicas on a node, without those that it is still receiving. */
+    public int replicasOn(int nodeId) {
+        return topics.load(nodeId).replicas();
+    }
+
+    /** The number of partitions for which a node is the preferred leader. */
+    public int leadersOn(int nodeId) {
+        return topics.load(nodeId).leaders();
     }
 
     /** The id of a partition; empty if it does not exist. */
@@ -156,7 +170,7 @@ public final class MetadataImage {
                 && level == that.level
                 && nodes.equals(that.nodes)
                 && membership.equals(that.membership)
-                && topics.equals(that.topics)
+                && topics().equals(that.topics())
                 && deletedTopics.equals(that.deletedTopics)
                 && groupConfigs.equals(that.groupConfigs)
                 && access.equals(that.access)
@@ -171,7 +185,7 @@ public final class MetadataImage {
     @Override
     public String toString() {
         return "version " + version + ", level " + level + ": nodes " + nodes.values() + ", " + membership + ", topics "
-                + topics.values() + ", deleted " + deletedTopics + ", " + groupConfigs + ", " + access
+                + topics().values() + ", deleted " + deletedTopics + ", " + groupConfigs + ", " + access
                 + ", next producer id "
                 + nextProducerId;
     }

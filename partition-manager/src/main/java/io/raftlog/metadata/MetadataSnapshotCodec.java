@@ -94,8 +94,9 @@ final class MetadataSnapshotCodec {
         }
         var nodes = new TreeMap<Integer, RegisteredNode>();
         snapshot.getNodesList().forEach(node -> nodes.put(node.getNodeId(), decode(node)));
-        var topics = new TreeMap<String, RegisteredTopic>();
-        snapshot.getTopicsList().forEach(topic -> topics.put(topic.getName(), decode(topic)));
+        Topics topics = Topics.of(snapshot.getTopicsList().stream()
+                .map(MetadataSnapshotCodec::decode)
+                .toList());
         var groupConfigs = new TreeMap<String, Map<String, String>>();
         snapshot.getGroupConfigsList()
                 .forEach(group -> groupConfigs.put(group.getGroupId(), Map.copyOf(group.getConfigsMap())));

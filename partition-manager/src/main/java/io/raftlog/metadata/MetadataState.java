@@ -8,7 +8,6 @@ import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.Command;
-import io.raftlog.metadata.v1.Move;
 import io.raftlog.metadata.v1.RaiseLevel;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
@@ -83,13 +82,6 @@ public final class MetadataState {
         Decision decision = decide(command);
         image = decision.next();
         return decision.reply();
-    }
-
-    /** The moves that balance replicas and preferred leaders across the nodes. */
-    public static List<Move> movesToEvenOut(MetadataImage image) {
-        return new ReplicaMoves(new MetadataDraft(image))
-                .plan()
-                .evenOut(image.membership().reassignments().keySet());
     }
 
     private Decision decide(Command command) {

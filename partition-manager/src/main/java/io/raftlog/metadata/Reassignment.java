@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * a recovery, no incoming or outgoing:    RECOVERING, RECREATING or SHRINKING → done
  * </pre>
  *
- * <p>The group's leader executes ADDING, REVERTING and REMOVING, and reports each when it is committed in the group.
+ * <p>The metadata leader starts a QUEUED step. The group's leader executes ADDING, REVERTING and REMOVING, and reports each when it is committed in the group.
  * The node whose replica is rebuilt executes WIPING. Every step is idempotent and may be reported twice, so a new
  * leader can continue at any point. Immutable.
  *
@@ -32,7 +32,8 @@ public record Reassignment(
         int outgoing,
         Phase phase,
         long term,
-        List<Integer> obsolete) {
+        List<Integer> obsolete,
+        Reason reason) {
 
     /** The value of {@code incoming} or {@code outgoing} if there is no such node. */
     public static final int NO_NODE = 0;
@@ -62,14 +63,35 @@ public record Reassignment(
         SHRINKING
     }
 
+    /** Why the replicas change. */
+    public enum Reason {
+        /** An operator has asked for the move, the rebalance or the recovery. */
+        REQUESTED,
+        /** The outgoing node is being drained or removed. */
+        DRAIN,
+        /** The outgoing node has stayed away for too long. */
+        NODE_DOWN,
+        /** The partition has fewer replicas than its replication factor. */
+        REPLENISH,
+        /** The cluster balances itself. */
+        BALANCE,
+        /** The replica is lost or damaged. */
+        REBUILD;
+
+        /** Whether the partition needs a replica on another node, and any node will do. */
+        public boolean isRepair() {
+            return this == DRAIN || this == NODE_DOWN || this == REPLENISH;
+        }
+    }
+
     public Reassignment {
         target = List.copyOf(target);
         obsolete = List.copyOf(obsolete);
     }
 
-    /** Creates a move or a rebuild. */
+    /** Creates a move that an operator has requested. */
     public Reassignment(PartitionId partition, List<Integer> target, int incoming, int outgoing, Phase phase) {
-        this(partition, target, incoming, outgoing, phase, 0, List.of());
+        this(partition, target, incoming, outgoing, phase, 0, List.of(), Reason.REQUESTED);
     }
 
     /** Whether this is a step of a recovery from a lost majority. */
@@ -89,7 +111,7 @@ public record Reassignment(
     public List<Integer> appliedTo(List<Integer> replicas) {
         return outgoing == NO_NODE
                 ? Stream.concat(replicas.stream(), Stream.of(incoming)).toList()
-                : RebalancePlan.exchanged(replicas, outgoing, incoming);
+                : replicas.stream().map(id -> id == outgoing ? incoming : id).toList();
     }
 
     /** Whether this reassignment rebuilds a replica on the same node, instead of moving it to another node. */
@@ -101,13 +123,18 @@ public record Reassignment(
         return incoming == nodeId || outgoing == nodeId;
     }
 
-    /** Whether this phase may copy records, and so counts against the limit of concurrent copies. */
-    boolean isCopying() {
-        return phase == Phase.ADDING || phase == Phase.REVERTING;
+    /** Whether a repair may take the place of this move: the cluster has chosen its nodes, and it has not started. */
+    public boolean yieldsToRepair() {
+        return phase == Phase.QUEUED && (reason.isRepair() || reason == Reason.BALANCE);
+    }
+
+    /** The same reassignment with another reason. */
+    Reassignment because(Reason why) {
+        return new Reassignment(partition, target, incoming, outgoing, phase, term, obsolete, why);
     }
 
     /** The same reassignment in another phase. */
     public Reassignment in(Phase next) {
-        return new Reassignment(partition, target, incoming, outgoing, next, term, obsolete);
+        return new Reassignment(partition, target, incoming, outgoing, next, term, obsolete, reason);
     }
 }

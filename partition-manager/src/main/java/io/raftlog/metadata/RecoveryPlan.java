@@ -257,7 +257,14 @@ public final class RecoveryPlan {
         image.membership().reassignment(id).ifPresent(step -> obsolete.add(step.incoming()));
         obsolete.removeIf(nodeId -> target.contains(nodeId) || !survivors.containsKey(nodeId));
         steps.add(new Reassignment(
-                id, target, Reassignment.NO_NODE, Reassignment.NO_NODE, phase, term, List.copyOf(obsolete)));
+                id,
+                target,
+                Reassignment.NO_NODE,
+                Reassignment.NO_NODE,
+                phase,
+                term,
+                List.copyOf(obsolete),
+                Reassignment.Reason.REQUESTED));
     }
 
     /** The partition's replicas on the surviving nodes, usable or not. */

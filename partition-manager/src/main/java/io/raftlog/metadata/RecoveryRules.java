@@ -9,7 +9,6 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -83,7 +82,7 @@ public final class RecoveryRules {
             if (!step.isRecovery()
                     || step.incoming() != Reassignment.NO_NODE
                     || step.outgoing() != Reassignment.NO_NODE
-                    || !draft.replicas().containsKey(step.partition())
+                    || draft.replicas(step.partition()).isEmpty()
                     || target.isEmpty()
                     || Set.copyOf(target).size() != target.size()
                     || !survivors.containsAll(target)) {
@@ -91,8 +90,8 @@ public final class RecoveryRules {
             }
             changed.add(step.partition());
         }
-        for (Map.Entry<PartitionId, List<Integer>> replicas : draft.replicas().entrySet()) {
-            if (!changed.contains(replicas.getKey()) && !survivors.containsAll(replicas.getValue())) {
+        for (int nodeId : draft.nodes().keySet()) {
+            if (!survivors.contains(nodeId) && !changed.containsAll(draft.partitionsOn(nodeId))) {
                 return false;
             }
         }

@@ -96,9 +96,10 @@ public record RegisteredTopic(
         return new RegisteredTopic(id, name, replicationFactor, partitions, newConfigs, createdAtMs, creator);
     }
 
-    RegisteredTopic withReplicas(int partition, PartitionAssignment replicas) {
+    /** @param changed the new replicas, by partition number */
+    RegisteredTopic withReplicas(Map<Integer, PartitionAssignment> changed) {
         List<PartitionAssignment> all = new ArrayList<>(partitions);
-        all.set(partition, replicas);
+        changed.forEach(all::set);
         return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, creator);
     }
 

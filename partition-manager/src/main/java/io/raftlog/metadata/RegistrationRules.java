@@ -4,7 +4,6 @@ import io.raftlog.metadata.v1.RegisterNode;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
-import java.util.List;
 
 /**
  * Applies the registration of a node, which may be new, restarted or previously removed, or may have a new data
@@ -85,8 +84,7 @@ final class RegistrationRules {
             draft.changeAccess(draft.before().access().enforcing(draft.before().version() + 1));
         }
         draft.register(node);
-        // Replicas that were stuck on a draining node may now move to the newly registered node.
-        return moves.settled();
+        return draft.done();
     }
 
     /** A node leaves its rack only on request, because a mistyped or lost setting would make the cluster move replicas. */
@@ -117,9 +115,8 @@ final class RegistrationRules {
         }
         if (replaceable) {
             draft.replaceDirectory(node);
-            for (PartitionId partition : List.copyOf(draft.replicas().keySet())) {
-                if (draft.holds(partition, nodeId)
-                        && draft.membership().reassignment(partition).isEmpty()) {
+            for (PartitionId partition : draft.partitionsOn(nodeId)) {
+                if (draft.membership().reassignment(partition).isEmpty()) {
                     moves.rebuild(partition, nodeId);
                 }
             }

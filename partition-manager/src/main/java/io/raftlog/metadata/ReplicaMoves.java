@@ -1,27 +1,17 @@
 package io.raftlog.metadata;
 
 import io.raftlog.model.PartitionId;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Moves and rebuilds replicas, in a draft of the metadata.
+ * Moves and rebuilds replicas, in a draft of the metadata. Which replicas move, and when a queued move starts, is
+ * decided outside the apply thread, in the package {@code plan}.
  *
  * <p>An instance handles a single command.
  */
 final class ReplicaMoves {
-    /** The maximum number of reassignments that copy records from or to one node concurrently. */
-    static final int MAX_COPIES_PER_NODE = 2;
-    /** The maximum number of reassignments that copy records concurrently in the whole cluster. */
-    static final int MAX_COPIES = 4;
-
     private final MetadataDraft draft;
 
     ReplicaMoves(MetadataDraft draft) {
@@ -29,33 +19,23 @@ final class ReplicaMoves {
     }
 
     /**
-     * Returns a plan that starts from the placement that the replicas will have once all reassignments in progress have
-     * completed.
-     */
-    RebalancePlan plan() {
-        Map<PartitionId, List<Integer>> placed = new LinkedHashMap<>(draft.replicas());
-        draft.membership().reassignments().values().forEach(it -> placed.put(it.partition(), it.target()));
-        return new RebalancePlan(
-                draft.activeNodes(),
-                nodeId -> Objects.requireNonNull(draft.nodes().get(nodeId)).capacity(),
-                placed);
-    }
-
-    /**
      * Queues the next replica move that brings the partition closer to the target. If only the order of the replicas
      * differs, they are reordered immediately. Target nodes that are no longer active are skipped, so the replicas
      * meant for them stay where they are.
      */
-    void towards(PartitionId partition, List<Integer> target) {
-        List<Integer> current = draft.replicas().getOrDefault(partition, List.of());
-        Set<Integer> active = draft.activeNodes();
-        Optional<Integer> outgoing =
-                current.stream().filter(nodeId -> !target.contains(nodeId)).findFirst();
-        Optional<Integer> incoming = target.stream()
-                .filter(nodeId -> !current.contains(nodeId) && active.contains(nodeId))
-                .findFirst();
-        if (incoming.isPresent() && outgoing.isPresent()) {
-            reassign(new Reassignment(partition, target, incoming.get(), outgoing.get(), Reassignment.Phase.QUEUED));
+    void towards(PartitionId partition, List<Integer> target, Reassignment.Reason reason) {
+        List<Integer> current = draft.replicas(partition);
+        List<Integer> outgoing = without(current, target);
+        List<Integer> incoming =
+                without(target, current).stream().filter(draft::isActive).toList();
+        if (!incoming.isEmpty() && !outgoing.isEmpty()) {
+            // A replica stays in its rack if it can, so that the partition keeps its racks between two steps.
+            int to = incoming.stream()
+                    .filter(nodeId -> inRackOf(nodeId, outgoing).isPresent())
+                    .findFirst()
+                    .orElse(incoming.get(0));
+            int from = inRackOf(to, outgoing).orElse(outgoing.get(0));
+            reassign(new Reassignment(partition, target, to, from, Reassignment.Phase.QUEUED).because(reason));
             return;
         }
         if (outgoing.isEmpty() && !current.equals(target)) {
@@ -63,6 +43,78 @@ final class ReplicaMoves {
         }
         if (draft.membership().reassignment(partition).isPresent()) {
             end(partition);
+        }
+    }
+
+    private Optional<Integer> inRackOf(int nodeId, List<Integer> nodeIds) {
+        MetadataImage image = draft.before();
+        return nodeIds.stream()
+                .filter(other -> image.rackOf(other).equals(image.rackOf(nodeId)))
+                .findFirst();
+    }
+
+    /** Queues a planned move, unless the metadata has changed in a way that the plan did not foresee. */
+    void queue(PlannedMove move) {
+        PartitionId partition = move.partition();
+        boolean free = draft.membership()
+                .reassignment(partition)
+                .map(inProgress -> replaces(move, inProgress))
+                .orElse(true);
+        if (!free || !isValid(move) || !isStillNeeded(move)) {
+            return;
+        }
+        List<Integer> target = move.target();
+        if (target.size() > move.from().size()) {
+            int incoming = target.get(target.size() - 1);
+            reassign(new Reassignment(partition, target, incoming, Reassignment.NO_NODE, Reassignment.Phase.QUEUED)
+                    .because(move.reason()));
+        } else {
+            towards(partition, target, move.reason());
+        }
+    }
+
+    private static boolean replaces(PlannedMove move, Reassignment inProgress) {
+        boolean repeats =
+                inProgress.reason() == move.reason() && inProgress.target().equals(move.target());
+        return inProgress.yieldsToRepair() && move.reason().isRepair() && !repeats;
+    }
+
+    private boolean isValid(PlannedMove move) {
+        List<Integer> current = draft.replicas(move.partition());
+        List<Integer> target = move.target();
+        if (current.isEmpty()
+                || !current.equals(move.from())
+                || (target.size() != current.size() && target.size() != current.size() + 1)
+                || Set.copyOf(target).size() != target.size()
+                || !without(target, current).stream().allMatch(draft::isActive)) {
+            return false;
+        }
+        if (target.size() == current.size()) {
+            return true;
+        }
+        RegisteredTopic topic = draft.before().topic(move.partition().topicId()).orElseThrow();
+        return target.size() <= topic.replicationFactor()
+                && target.subList(0, current.size()).equals(current)
+                // The log of an obsolete replica that is not deleted yet may conflict with the recovered log.
+                && !draft.membership().hasLeft(move.partition(), target.get(current.size()));
+    }
+
+    /** Whether the nodes that a repair empties have not become active again. */
+    private boolean isStillNeeded(PlannedMove move) {
+        return !move.reason().isRepair()
+                || without(move.from(), move.target()).stream()
+                        .noneMatch(nodeId -> draft.membership().state(nodeId) == NodeState.ACTIVE);
+    }
+
+    private static List<Integer> without(List<Integer> nodeIds, List<Integer> others) {
+        return nodeIds.stream().filter(nodeId -> !others.contains(nodeId)).toList();
+    }
+
+    /** Starts to copy, if the step is still queued. */
+    void start(Reassignment step) {
+        if (step.phase() == Reassignment.Phase.QUEUED
+                && draft.membership().reassignment(step.partition()).equals(Optional.of(step))) {
+            reassign(step.in(Reassignment.Phase.ADDING));
         }
     }
 
@@ -77,8 +129,8 @@ final class ReplicaMoves {
 
     /** Starts to rebuild a replica in place, as a reassignment from its node to the same node. */
     void rebuild(PartitionId partition, int nodeId) {
-        List<Integer> target = draft.replicas().getOrDefault(partition, List.of());
-        reassign(new Reassignment(partition, target, nodeId, nodeId, Reassignment.Phase.REMOVING));
+        reassign(new Reassignment(partition, draft.replicas(partition), nodeId, nodeId, Reassignment.Phase.REMOVING)
+                .because(Reassignment.Reason.REBUILD));
     }
 
     /** Stores the partition's reassignment: a new one, or the current one with a changed phase. */
@@ -90,91 +142,24 @@ final class ReplicaMoves {
         draft.change(it -> it.endReassignment(partition));
     }
 
-    /** Moves every replica off a node where possible. Returns the partitions for which there is no other node. */
-    List<PartitionId> evacuate(int nodeId) {
-        List<PartitionId> unplaceable = new ArrayList<>();
-        RebalancePlan plan = plan();
-        for (PartitionId partition : List.copyOf(draft.replicas().keySet())) {
-            if (draft.holds(partition, nodeId)
-                    && draft.membership().reassignment(partition).isEmpty()) {
-                plan.without(partition, nodeId)
-                        .ifPresentOrElse(target -> towards(partition, target), () -> unplaceable.add(partition));
-            }
-        }
-        return unplaceable;
-    }
-
-    /**
-     * Finishes the command: starts queued moves, removes leaving nodes that hold no replicas, and returns the decision.
-     */
+    /** Finishes the command: removes leaving nodes that hold no replicas, and returns the decision. */
     Decision settled() {
         settle();
         return draft.done();
     }
 
     void settle() {
-        Collection<RegisteredNode> nodes = draft.before().nodes().values();
-        for (RegisteredNode node : nodes) {
-            if (draft.membership().state(node.nodeId()) != NodeState.ACTIVE) {
-                evacuate(node.nodeId());
-            }
-        }
-        replenish();
-        startQueued();
-        for (RegisteredNode node : nodes) {
-            if (draft.membership().state(node.nodeId()) == NodeState.LEAVING && isEmpty(node.nodeId())) {
+        for (RegisteredNode node : draft.before().nodes().values()) {
+            if (draft.membership().state(node.nodeId()) == NodeState.LEAVING
+                    && draft.nodes().size() > 1
+                    && isEmpty(node.nodeId())) {
                 draft.remove(node.nodeId(), node.directoryId());
             }
         }
     }
 
-    /** Queues one more replica for each partition that is below its replication factor after a recovery. */
-    private void replenish() {
-        RebalancePlan plan = null;
-        for (RegisteredTopic topic : draft.topics()) {
-            for (int number = 0; number < topic.partitions().size(); number++) {
-                PartitionId partition = topic.partitionId(number);
-                if (topic.partitions().get(number).replicas().size() < topic.replicationFactor()
-                        && draft.membership().reassignment(partition).isEmpty()) {
-                    plan = plan == null ? plan() : plan;
-                    // Skip nodes that have not yet deleted their obsolete replica, because that replica's log may
-                    // conflict with the recovered log.
-                    plan.withOneMore(partition, nodeId -> !draft.membership().hasLeft(partition, nodeId))
-                            .ifPresent(target -> reassign(new Reassignment(
-                                    partition,
-                                    target,
-                                    target.get(target.size() - 1),
-                                    Reassignment.NO_NODE,
-                                    Reassignment.Phase.QUEUED)));
-                }
-            }
-        }
-    }
-
     boolean isEmpty(int nodeId) {
-        return draft.replicas().values().stream().noneMatch(nodeIds -> nodeIds.contains(nodeId))
+        return draft.replicasOn(nodeId) == 0
                 && draft.membership().reassignments().values().stream().noneMatch(it -> it.involves(nodeId));
-    }
-
-    private void startQueued() {
-        for (Reassignment queued :
-                List.copyOf(draft.membership().reassignments().values())) {
-            if (queued.phase() == Reassignment.Phase.QUEUED && canStart(queued)) {
-                reassign(queued.in(Reassignment.Phase.ADDING));
-            }
-        }
-    }
-
-    private boolean canStart(Reassignment queued) {
-        return copying(null) < MAX_COPIES
-                && copying(queued.incoming()) < MAX_COPIES_PER_NODE
-                && copying(queued.outgoing()) < MAX_COPIES_PER_NODE;
-    }
-
-    private long copying(@Nullable Integer nodeId) {
-        return draft.membership().reassignments().values().stream()
-                .filter(Reassignment::isCopying)
-                .filter(it -> nodeId == null || it.involves(nodeId))
-                .count();
     }
 }

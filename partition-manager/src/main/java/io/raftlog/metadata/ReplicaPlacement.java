@@ -3,133 +3,217 @@ package io.raftlog.metadata;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns the replicas of new partitions to nodes. It picks the nodes with the fewest replicas among those with free
- * capacity, and breaks ties round-robin. Among the picked nodes, the one with the fewest preferred leaderships becomes
- * the preferred leader.
+ * Assigns the replicas of a topic's new partitions to nodes with free capacity. A partition uses as many racks as
+ * possible. Among those nodes, the ones with the fewest replicas of the topic come first, and then the ones with the
+ * fewest of all topics.
+ *
+ * <p>The nodes form a ring in which the racks alternate. A partition's first node may be any, and the others are among
+ * the {@link #NEIGHBORS} that follow it. So a node shares partitions with about twice as many others, unless racks or
+ * capacities leave no choice.
  *
  * <p>Deterministic: the same topics and nodes give the same assignment. An instance is used for a single command.
  */
 final class ReplicaPlacement {
-    private static final class Load {
-        private final int maxReplicas;
-        private final String limit;
-        private int replicas;
-        private int leaderships;
-        // Counter values from when the node was last chosen for a replica, and as a leader. Among nodes with equal
-        // load, the one chosen least recently comes first.
-        private int chosenAt;
-        private int ledAt;
+    static final int NEIGHBORS = 10;
 
-        Load(RegisteredNode node) {
-            this.maxReplicas = node.capacity();
-            this.limit = node.replicaLimit();
+    private static final class Load {
+        private final RegisteredNode node;
+        private final int rack;
+        /** The place of the node among those of its rack, between 0 and 1. */
+        private final double placeInRack;
+
+        private int position;
+        private int replicas;
+        private int leaders;
+        private int topicReplicas;
+        private int topicLeaders;
+        private boolean chosen;
+
+        Load(RegisteredNode node, int rack, double placeInRack, MetadataImage image) {
+            this.node = node;
+            this.rack = rack;
+            this.placeInRack = placeInRack;
+            this.replicas = image.replicasOn(node.nodeId());
+            this.leaders = image.leadersOn(node.nodeId());
         }
 
         boolean isFull() {
-            return replicas >= maxReplicas;
+            return replicas >= node.capacity();
+        }
+
+        boolean hasFewerThan(Load other) {
+            return topicReplicas != other.topicReplicas
+                    ? topicReplicas < other.topicReplicas
+                    : replicas < other.replicas;
         }
     }
 
-    private final Map<Integer, Load> loads = new TreeMap<>();
-    private final SortedSet<Integer> chosen = new TreeSet<>();
-    private int choices;
+    private static final Comparator<Load> BY_LEADERS =
+            Comparator.comparingInt((Load load) -> load.topicLeaders).thenComparingInt(load -> load.leaders);
 
-    ReplicaPlacement(Collection<RegisteredNode> nodes, Collection<RegisteredTopic> topics) {
-        nodes.forEach(node -> loads.put(node.nodeId(), new Load(node)));
-        topics.forEach(topic -> topic.partitions().forEach(this::count));
+    private final SortedMap<Integer, Load> loads = new TreeMap<>();
+    private final Load[] ring;
+    /** For each rack, how many replicas of the partition that is being placed it has. */
+    private final int[] inRack;
+    /** The length of the arc that has a node's neighbors. */
+    private final int neighbors;
+
+    /**
+     * @param active the nodes that may get replicas
+     * @param existing the partitions that the topic has already
+     */
+    ReplicaPlacement(MetadataImage image, Set<Integer> active, List<PartitionAssignment> existing) {
+        Map<String, List<RegisteredNode>> racks = new HashMap<>();
+        Map<String, Integer> rackNumbers = new HashMap<>();
+        for (RegisteredNode node : image.nodes().values()) {
+            if (active.contains(node.nodeId())) {
+                racks.computeIfAbsent(node.rack(), rack -> new ArrayList<>()).add(node);
+                rackNumbers.putIfAbsent(node.rack(), rackNumbers.size());
+            }
+        }
+        racks.forEach((rack, nodes) -> {
+            int number = Objects.requireNonNull(rackNumbers.get(rack));
+            for (int i = 0; i < nodes.size(); i++) {
+                loads.put(nodes.get(i).nodeId(), new Load(nodes.get(i), number, (i + 0.5) / nodes.size(), image));
+            }
+        });
+        inRack = new int[racks.size()];
+        ring = loads.values().stream()
+                .sorted(Comparator.comparingDouble((Load load) -> load.placeInRack)
+                        .thenComparingInt(load -> load.rack))
+                .toArray(Load[]::new);
+        for (int i = 0; i < ring.length; i++) {
+            ring[i].position = i;
+        }
+        // With three racks or more, the nodes of the own rack are no candidates, so the arc is longer by their share.
+        int arc = racks.size() < 3 ? NEIGHBORS : NEIGHBORS * racks.size() / (racks.size() - 1);
+        neighbors = Math.min(arc, ring.length - 1);
+        for (PartitionAssignment partition : existing) {
+            for (int nodeId : partition.replicas()) {
+                Load load = loads.get(nodeId);
+                if (load != null) {
+                    load.topicReplicas++;
+                    load.topicLeaders += nodeId == partition.preferredLeader() ? 1 : 0;
+                }
+            }
+        }
     }
 
     /**
      * Assigns partitions one at a time, so that each assignment accounts for the earlier ones. At least
-     * {@code replicationFactor} nodes must exist.
+     * {@code replicationFactor} nodes must be active.
      *
-     * @param assignments the nodes that the client has chosen for each partition; empty to choose them here
+     * @param assignments the nodes that the client has chosen for each partition; empty to choose them here. The
+     *     replication factor is odd, so a node is added to an even number of them, or dropped
      */
     List<PartitionAssignment> place(int partitions, int replicationFactor, List<List<Integer>> assignments) {
-        List<PartitionAssignment> placed = new ArrayList<>();
+        List<PartitionAssignment> placed = new ArrayList<>(partitions);
         for (int i = 0; i < partitions; i++) {
-            PartitionAssignment assignment = assignments.isEmpty()
-                    ? placeOne(replicationFactor)
-                    : complete(assignments.get(i), replicationFactor);
-            count(assignment);
-            chosen.addAll(assignment.replicas());
-            placed.add(assignment);
+            List<Integer> assigned = assignments.isEmpty() ? List.of() : assignments.get(i);
+            List<Load> picked = new ArrayList<>(replicationFactor);
+            for (int replica = 0; replica < replicationFactor; replica++) {
+                Load next = replica < assigned.size()
+                        ? Objects.requireNonNull(loads.get(assigned.get(replica)))
+                        : next(picked);
+                picked.add(next);
+                inRack[next.rack]++;
+            }
+            if (assigned.isEmpty()) {
+                putLeaderFirst(picked);
+            }
+            placed.add(assign(picked));
         }
         return placed;
     }
 
     /** Returns a refusal if the assignments so far exceed the capacity of a node. */
     Optional<Refusal> refusal() {
-        return chosen.stream()
-                .filter(nodeId -> load(nodeId).replicas > load(nodeId).maxReplicas)
+        return loads.values().stream()
+                .filter(load -> load.chosen && load.replicas > load.node.capacity())
                 .findFirst()
-                .map(nodeId -> refusal(nodeId, load(nodeId)));
+                .map(load -> refusal(load.node, load.replicas));
     }
 
-    private static Refusal refusal(int nodeId, Load load) {
+    private static Refusal refusal(RegisteredNode node, int replicas) {
         return new Refusal(
                 ErrorCode.LIMIT_EXCEEDED,
-                "node " + nodeId + " would hold " + load.replicas + " replicas, more than " + load.maxReplicas
+                "node " + node.nodeId() + " would hold " + replicas + " replicas, more than " + node.capacity()
                         + ": its process may have no more than "
-                        + (load.limit.isEmpty() ? "its open files, threads or memory allow" : load.limit),
+                        + (node.replicaLimit().isEmpty()
+                                ? "its open files, threads or memory allow"
+                                : node.replicaLimit()),
                 "raise that limit and restart the node, or create fewer partitions");
     }
 
-    private Load load(int nodeId) {
-        return Objects.requireNonNull(loads.get(nodeId));
-    }
-
-    private Stream<Map.Entry<Integer, Load>> byLoad() {
-        return loads.entrySet().stream()
-                .sorted(Comparator.comparing((Map.Entry<Integer, Load> node) ->
-                                node.getValue().isFull())
-                        .thenComparingInt(node -> node.getValue().replicas)
-                        .thenComparingInt(node -> node.getValue().chosenAt));
-    }
-
-    /**
-     * Adds or drops nodes so that a client's assignment matches the replication factor. The factor is always odd, but a
-     * client may assign an even number of nodes.
-     */
-    private PartitionAssignment complete(List<Integer> assigned, int replicationFactor) {
-        return new PartitionAssignment(Stream.concat(assigned.stream(), byLoad().map(Map.Entry::getKey))
-                .distinct()
-                .limit(replicationFactor)
-                .toList());
-    }
-
-    private PartitionAssignment placeOne(int replicationFactor) {
-        List<Map.Entry<Integer, Load>> next =
-                new ArrayList<>(byLoad().limit(replicationFactor).toList());
-        next.sort(Comparator.comparingInt((Map.Entry<Integer, Load> node) -> node.getValue().leaderships)
-                .thenComparingInt(node -> node.getValue().ledAt));
-        return new PartitionAssignment(next.stream().map(Map.Entry::getKey).toList());
-    }
-
-    private void count(PartitionAssignment assignment) {
-        for (int nodeId : assignment.replicas()) {
-            Load load = loads.get(nodeId);
-            if (load != null) {
-                load.replicas++;
-                load.chosenAt = ++choices;
+    private Load next(List<Load> picked) {
+        if (!picked.isEmpty()) {
+            Load first = picked.get(0);
+            // The search begins at another neighbor each time. Otherwise ties would always go to the same few.
+            Load near = best(picked, first.position + 1, neighbors, first.replicas % neighbors);
+            if (near != null && !near.isFull() && inRack[near.rack] <= picked.size() / inRack.length) {
+                return near;
             }
         }
-        Load leader = loads.get(assignment.preferredLeader());
-        if (leader != null) {
-            leader.leaderships++;
-            leader.ledAt = choices;
+        return Objects.requireNonNull(best(picked, 0, ring.length, 0));
+    }
+
+    /** Returns the best node of an arc of the ring; of equal ones, the first from {@code offset} on. */
+    private @Nullable Load best(List<Load> picked, int start, int length, int offset) {
+        Load best = null;
+        for (int i = offset; i < offset + length; i++) {
+            Load load = ring[wrap(start + wrap(i, length), ring.length)];
+            if ((best == null || isBetter(load, best)) && !picked.contains(load)) {
+                best = load;
+            }
         }
+        return best;
+    }
+
+    /** The remainder of an index below twice the length. A division would dominate the cost of a large topic. */
+    private static int wrap(int index, int length) {
+        return index < length ? index : index - length;
+    }
+
+    private boolean isBetter(Load load, Load other) {
+        if (load.isFull() != other.isFull()) {
+            return other.isFull();
+        }
+        return inRack[load.rack] != inRack[other.rack]
+                ? inRack[load.rack] < inRack[other.rack]
+                : load.hasFewerThan(other);
+    }
+
+    /** Orders the nodes as in the ring, beginning with the one that has the fewest preferred leaders. */
+    private void putLeaderFirst(List<Load> picked) {
+        int first = picked.get(0).position;
+        picked.sort(Comparator.comparingInt(load -> Math.floorMod(load.position - first, ring.length)));
+        Collections.rotate(picked, -picked.indexOf(Collections.min(picked, BY_LEADERS)));
+    }
+
+    private PartitionAssignment assign(List<Load> picked) {
+        List<Integer> nodeIds = new ArrayList<>(picked.size());
+        for (Load load : picked) {
+            inRack[load.rack]--;
+            load.replicas++;
+            load.topicReplicas++;
+            load.chosen = true;
+            nodeIds.add(load.node.nodeId());
+        }
+        picked.get(0).leaders++;
+        picked.get(0).topicLeaders++;
+        return new PartitionAssignment(nodeIds);
     }
 }

@@ -43,7 +43,7 @@ final class TopicDecisions {
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
         }
-        ReplicaPlacement placement = placement();
+        var placement = new ReplicaPlacement(draft.before(), draft.activeNodes(), List.of());
         List<PartitionAssignment> placed = placement.place(
                 command.getPartitions(), command.getReplicationFactor(), nodeIds(command.getAssignmentsList()));
         Optional<Refusal> overCapacity = placement.refusal();
@@ -77,14 +77,17 @@ final class TopicDecisions {
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
         }
-        ReplicaPlacement placement = placement();
-        List<PartitionAssignment> added = placement.place(
-                partitions - topic.partitions().size(),
-                topic.replicationFactor(),
-                nodeIds(command.getAssignmentsList()));
-        Optional<Refusal> overCapacity = added.isEmpty() ? Optional.empty() : placement.refusal();
-        if (overCapacity.isPresent()) {
-            return draft.refused(overCapacity.get());
+        List<PartitionAssignment> added = List.of();
+        if (partitions > topic.partitions().size()) {
+            var placement = new ReplicaPlacement(draft.before(), draft.activeNodes(), topic.partitions());
+            added = placement.place(
+                    partitions - topic.partitions().size(),
+                    topic.replicationFactor(),
+                    nodeIds(command.getAssignmentsList()));
+            Optional<Refusal> overCapacity = placement.refusal();
+            if (overCapacity.isPresent()) {
+                return draft.refused(overCapacity.get());
+            }
         }
         if (!configs.equals(topic.configs())) {
             draft.configure(topic, configs);
@@ -104,7 +107,7 @@ final class TopicDecisions {
             return draft.refused(TopicRules.unknownTopicId(topicId));
         }
         draft.delete(topic);
-        // Reassignments that were queued behind this topic's reassignments can start now.
+        // A leaving node may have held its last replicas in this topic.
         return new ReplicaMoves(draft).settled();
     }
 
@@ -150,14 +153,5 @@ final class TopicDecisions {
 
     private static List<List<Integer>> nodeIds(List<AssignedNodes> assignments) {
         return assignments.stream().map(AssignedNodes::getNodeIdsList).toList();
-    }
-
-    private ReplicaPlacement placement() {
-        Set<Integer> active = draft.activeNodes();
-        return new ReplicaPlacement(
-                draft.nodes().values().stream()
-                        .filter(node -> active.contains(node.nodeId()))
-                        .toList(),
-                draft.topics());
     }
 }

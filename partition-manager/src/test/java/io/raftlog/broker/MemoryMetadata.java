@@ -7,6 +7,8 @@ import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.MetadataState;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.plan.PlanInputs;
+import io.raftlog.metadata.plan.Planner;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
@@ -54,9 +56,11 @@ public final class MemoryMetadata {
         return state.image();
     }
 
+    /** Applies a command, and then what the planner of the metadata leader would propose. */
     public void apply(Command command) {
         if (state.apply(command) instanceof MetadataReply.Refused refused) {
             throw new AssertionError(refused);
         }
+        Planner.next(image(), PlanInputs.NONE).stream().findFirst().ifPresent(this::apply);
     }
 }

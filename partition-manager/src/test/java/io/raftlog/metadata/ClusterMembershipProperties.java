@@ -2,8 +2,9 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.metadata.plan.PlanInputs;
+import io.raftlog.metadata.plan.RebalancePlan;
 import io.raftlog.metadata.v1.Command;
-import io.raftlog.metadata.v1.Move;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayList;
@@ -61,9 +62,12 @@ class ClusterMembershipProperties {
                 case 5 -> partition().ifPresent(id -> metadata.apply(Commands.cancelMove(id)));
                 case 6 -> partition().ifPresent(id -> metadata.apply(Commands.rebuildReplica(id, nodeId)));
                 case 7 -> partition().ifPresent(id -> metadata.apply(move(id)));
-                case 8 -> metadata.apply(Commands.moveReplicas(evenOut()));
+                case 8 -> evenOut().forEach(metadata::accept);
                 case 9 -> deleteSomething();
                 default -> advance();
+            }
+            if (random.nextInt(4) > 0) {
+                metadata.plan();
             }
         }
 
@@ -75,12 +79,12 @@ class ClusterMembershipProperties {
         }
 
         Optional<PartitionId> partition() {
-            List<PartitionId> all = new ArrayList<>(draft().replicas().keySet());
+            List<PartitionId> all = new ArrayList<>(metadata.replicas().keySet());
             return all.isEmpty() ? Optional.empty() : Optional.of(all.get(random.nextInt(all.size())));
         }
 
         Set<PartitionId> heldBy(int nodeId) {
-            Map<PartitionId, List<Integer>> held = new HashMap<>(draft().replicas());
+            Map<PartitionId, List<Integer>> held = new HashMap<>(metadata.replicas());
             held.values().removeIf(replicas -> !replicas.contains(nodeId));
             return held.keySet();
         }
@@ -88,7 +92,7 @@ class ClusterMembershipProperties {
         Command move(PartitionId id) {
             List<Integer> target = new ArrayList<>(image().nodes().keySet());
             Collections.shuffle(target, random);
-            int size = draft().replicas().getOrDefault(id, List.of()).size();
+            int size = metadata.replicas().getOrDefault(id, List.of()).size();
             return Commands.moveReplicas(List.of(Commands.move(id, target.subList(0, Math.min(size, target.size())))));
         }
 
@@ -104,14 +108,16 @@ class ClusterMembershipProperties {
 
         /** Completes all reassignments by reporting their steps. Fails if they do not terminate. */
         void finish() {
+            metadata.plan();
             for (int i = 0; !image().membership().reassignments().isEmpty(); i++) {
                 assertThat(i).as("steps to the end of %s", image().membership()).isLessThan(10_000);
                 image().membership().reassignments().values().forEach(step -> metadata.accept(Commands.stepDone(step)));
+                metadata.plan();
             }
         }
 
-        List<Move> evenOut() {
-            return MetadataState.movesToEvenOut(image());
+        List<Command> evenOut() {
+            return Commands.planMoves(RebalancePlan.moves(image(), PlanInputs.NONE, Reassignment.Reason.BALANCE));
         }
 
         MetadataDraft draft() {
@@ -141,11 +147,11 @@ class ClusterMembershipProperties {
         World world = new World(seed);
 
         for (int i = 0; i < STEPS; i++) {
-            Map<PartitionId, List<Integer>> before = Map.copyOf(world.draft().replicas());
+            Map<PartitionId, List<Integer>> before = Map.copyOf(world.metadata.replicas());
             Map<PartitionId, Reassignment> inProgress =
                     world.image().membership().reassignments();
             world.step();
-            world.draft().replicas().forEach((partition, now) -> {
+            world.metadata.replicas().forEach((partition, now) -> {
                 Set<Integer> added = new HashSet<>(now);
                 before.getOrDefault(partition, now).forEach(added::remove);
                 if (!added.isEmpty()) {
@@ -164,10 +170,10 @@ class ClusterMembershipProperties {
 
         for (int i = 0; i < STEPS; i++) {
             MetadataImage before = world.image();
-            Map<PartitionId, List<Integer>> held = Map.copyOf(world.draft().replicas());
+            Map<PartitionId, List<Integer>> held = Map.copyOf(world.metadata.replicas());
             world.step();
             MetadataImage after = world.image();
-            world.draft().replicas().forEach((partition, now) -> {
+            world.metadata.replicas().forEach((partition, now) -> {
                 now.forEach(nodeId -> assertThat(after.membership().hasLeft(partition, nodeId))
                         .isFalse());
                 held.getOrDefault(partition, now).stream()
@@ -180,20 +186,30 @@ class ClusterMembershipProperties {
     }
 
     @Property(tries = 1_000)
-    void concurrentCopiesAreLimitedPerNodeAndPerCluster(@ForAll long seed) {
+    void aNodeReceivesTwoCopiesOfUnknownSizeAtATime(@ForAll long seed) {
         World world = new World(seed);
 
         for (int i = 0; i < STEPS; i++) {
             world.step();
-            List<Reassignment> copying = world.image().membership().reassignments().values().stream()
-                    .filter(Reassignment::isCopying)
-                    .toList();
-            assertThat(copying).hasSizeLessThanOrEqualTo(ReplicaMoves.MAX_COPIES);
-            for (int nodeId = 1; nodeId <= NODES; nodeId++) {
-                int node = nodeId;
-                assertThat(copying.stream().filter(step -> step.involves(node)))
-                        .hasSizeLessThanOrEqualTo(ReplicaMoves.MAX_COPIES_PER_NODE);
-            }
+            assertThat(world.image().membership().reassignments().values().stream()
+                            .filter(step -> step.phase() == Reassignment.Phase.ADDING)
+                            .collect(Collectors.groupingBy(Reassignment::incoming, Collectors.counting()))
+                            .values())
+                    .allMatch(copies -> copies <= 2);
+        }
+    }
+
+    @Property(tries = 100)
+    void theCountsOfEachNodeAreThoseOfItsPartitions(@ForAll long seed) {
+        World world = new World(seed);
+
+        for (int i = 0; i < STEPS; i++) {
+            world.step();
+            int nodeId = 1 + i % NODES;
+            assertThat(world.heldBy(nodeId)).hasSize(world.image().replicasOn(nodeId));
+            assertThat(world.metadata.replicas().values())
+                    .filteredOn(replicas -> replicas.get(0) == nodeId)
+                    .hasSize(world.image().leadersOn(nodeId));
         }
     }
 
@@ -208,7 +224,7 @@ class ClusterMembershipProperties {
 
         Set<Integer> leaving = world.image().membership().states().keySet();
         int staying = world.draft().activeNodes().size();
-        world.draft().replicas().forEach((partition, replicas) -> {
+        world.metadata.replicas().forEach((partition, replicas) -> {
             if (replicas.size() <= staying) {
                 assertThat(replicas).noneMatch(leaving::contains);
             }
@@ -223,11 +239,11 @@ class ClusterMembershipProperties {
         }
         world.finish();
 
-        world.metadata.accept(Commands.moveReplicas(world.evenOut()));
+        world.evenOut().forEach(world.metadata::accept);
         world.finish();
 
         assertThat(world.evenOut()).isEmpty();
-        Map<Integer, Long> held = world.draft().replicas().values().stream()
+        Map<Integer, Long> held = world.metadata.replicas().values().stream()
                 .flatMap(List::stream)
                 .collect(Collectors.groupingBy(nodeId -> nodeId, Collectors.counting()));
         TreeSet<Long> counts = world.draft().activeNodes().stream()
@@ -310,6 +326,7 @@ class ClusterMembershipProperties {
                 lost = Optional.of(world.heldBy(nodeId));
             }
             world.metadata.accept(Commands.metadataReplicaRemoved(nodeId));
+            world.metadata.plan();
             world.image().membership().reassignments().values().stream()
                     .filter(step -> step.phase() != Reassignment.Phase.WIPING || step.incoming() != nodeId)
                     .forEach(step -> world.metadata.accept(Commands.stepDone(step)));

@@ -22,7 +22,7 @@ class ClusterMembershipTest {
         metadata.accept(Commands.moveReplicas(List.of(Commands.move(partition, target))));
 
         metadata.accept(Commands.removeNode(others.get(1), true));
-        metadata.accept(Commands.stepDone(inProgress(partition)));
+        completeStep(partition);
 
         assertThat(metadata.state.image().nodes()).doesNotContainKey(others.get(1));
         assertThat(replicas(partition)).containsExactly(others.get(0), held.get(1), held.get(2));
@@ -37,12 +37,12 @@ class ClusterMembershipTest {
         metadata.accept(Commands.rebuildReplica(partition, replicas(partition).get(0)));
         metadata.accept(Commands.drainNode(drained));
         while (!metadata.state.image().membership().reassignments().isEmpty()) {
-            metadata.accept(Commands.stepDone(inProgress(partition)));
+            completeStep(partition);
         }
         assertThat(replicas(partition)).contains(drained);
 
         metadata.accept(MetadataFixture.registration(4, 9404));
-        metadata.accept(Commands.stepDone(inProgress(partition)));
+        completeStep(partition);
 
         assertThat(replicas(partition)).doesNotContain(drained).contains(4);
     }
@@ -55,6 +55,7 @@ class ClusterMembershipTest {
         int incoming = 10 - held.stream().mapToInt(Integer::intValue).sum();
         metadata.accept(
                 Commands.moveReplicas(List.of(Commands.move(partition, List.of(incoming, held.get(1), held.get(2))))));
+        metadata.plan();
 
         metadata.accept(Commands.rebuildReplica(partition, incoming));
         assertThat(inProgress(partition).phase()).isEqualTo(Reassignment.Phase.REVERTING);
@@ -68,6 +69,11 @@ class ClusterMembershipTest {
         metadata.accept(Commands.drainNode(2));
 
         assertThat(metadata.refuse(Commands.drainNode(1)).message()).isEqualTo("node 1 is the only active node");
+    }
+
+    private void completeStep(PartitionId partition) {
+        metadata.plan();
+        metadata.accept(Commands.stepDone(inProgress(partition)));
     }
 
     private PartitionId partition() {

@@ -170,6 +170,12 @@ class GoldenMetadataTest {
                                 TransactionChanges.forget(List.of(16L), 1_003),
                                 TransactionChanges.end("tx", 17, (short) 32_766, false, 18, 1_004))));
         commands.put("move-replicas", Commands.moveReplicas(List.of(Commands.move(PARTITION, List.of(1, 2, 4)))));
+        var planned = new PlannedMove(PARTITION, List.of(1, 2, 3), List.of(1, 2, 4), Reassignment.Reason.DRAIN);
+        commands.put("plan-moves", Commands.planMoves(List.of(planned)).get(0));
+        var queued = new Reassignment(PARTITION, List.of(1, 2, 4), 4, 3, Reassignment.Phase.QUEUED);
+        commands.put(
+                "start-moves",
+                Commands.startMoves(List.of(queued.because(planned.reason()))).get(0));
         commands.put("cancel-move", Commands.cancelMove(PARTITION));
         commands.put("rebuild-replica", Commands.rebuildReplica(PARTITION, 2));
         for (Reassignment.Phase phase : Reassignment.Phase.values()) {
@@ -191,7 +197,14 @@ class GoldenMetadataTest {
                         .addLostNodes(2)
                         .setMetadataLost(true)
                         .addSteps(MetadataCodec.toProto(new Reassignment(
-                                PARTITION, List.of(1), 0, 0, Reassignment.Phase.RECOVERING, 5, List.of(3))))
+                                PARTITION,
+                                List.of(1),
+                                0,
+                                0,
+                                Reassignment.Phase.RECOVERING,
+                                5,
+                                List.of(3),
+                                Reassignment.Reason.REQUESTED)))
                         .addStrays(Commands.replica(PARTITION, 3))
                         .setNowMs(7)
                         .build()));
@@ -233,6 +246,7 @@ class GoldenMetadataTest {
         metadata.accept(Commands.allocateProducerIds(1, 1_000));
         PartitionId partition = metadata.topic("orders").partitionId(0);
         metadata.accept(Commands.moveReplicas(List.of(Commands.move(partition, List.of(1, 2, 4)))));
+        metadata.plan();
         metadata.accept(Commands.replicasBegun(1, List.of(partition)));
         metadata.accept(Commands.replaceMetadataReplica(3, new UUID(0, 3)));
         if (level >= Commands.ACCESS_LEVEL) {

@@ -112,6 +112,7 @@ class HostileMetadataProperties {
         MetadataFixture metadata = new MetadataFixture().nodes(4);
         metadata.create("orders", 6, 3);
         metadata.accept(Commands.drainNode(2));
+        metadata.plan();
         var groups = new GroupLogImage(
                 2, 9, List.of(new GroupLogImage.Kept(4, new GroupRecord(ByteBuffer.wrap(new byte[5]), null))));
         var snapshot = new MetadataSnapshot(new EntryPosition(3, 70), metadata.state.image(), groups);

@@ -3,11 +3,14 @@ package io.raftlog.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.format.Format;
+import io.raftlog.metadata.plan.PlanInputs;
+import io.raftlog.metadata.plan.Planner;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -88,6 +91,30 @@ final class MetadataFixture {
             throw new AssertionError(reply);
         }
         return reply;
+    }
+
+    /** Applies what the planner of the metadata leader proposes, until it has to wait for the nodes. */
+    void plan() {
+        plan(PlanInputs.NONE);
+    }
+
+    void plan(PlanInputs inputs) {
+        for (List<Command> round = Planner.next(state.image(), inputs);
+                !round.isEmpty();
+                round = Planner.next(state.image(), inputs)) {
+            long before = state.image().version();
+            round.forEach(this::accept);
+            assertThat(state.image().version())
+                    .as("the version after %s", round)
+                    .isGreaterThan(before);
+        }
+    }
+
+    /** The nodes of each partition. */
+    Map<PartitionId, List<Integer>> replicas() {
+        Map<PartitionId, List<Integer>> all = new LinkedHashMap<>();
+        state.image().topics().values().forEach(topic -> all.putAll(topic.replicas()));
+        return all;
     }
 
     /** Applies a command, which must be accepted and change nothing. */

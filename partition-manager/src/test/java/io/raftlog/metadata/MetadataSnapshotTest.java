@@ -67,6 +67,7 @@ class MetadataSnapshotTest {
                 Format.NEWEST_LEVEL));
         metadata.accept(Commands.removeNode(5, false));
         metadata.accept(Commands.drainNode(2));
+        metadata.plan();
         metadata.state.image().membership().reassignments().values().stream()
                 .limit(1)
                 .forEach(step -> metadata.accept(Commands.stepDone(step)));

@@ -51,16 +51,16 @@ class MetadataStateTest {
     }
 
     @Test
-    void theLeastLoadedNodeGetsTheNextReplicas() {
+    void aTopicIsSpreadOverAllNodesAndTheLeastLoadedGetsTheRest() {
         metadata.nodes(3);
         metadata.create("old", 4, 3);
         metadata.accept(MetadataFixture.registration(4, 9404));
 
-        RegisteredTopic added = metadata.create("new", 4, 1);
+        RegisteredTopic added = metadata.create("new", 5, 1);
 
         assertThat(added.partitions())
                 .extracting(PartitionAssignment::preferredLeader)
-                .containsOnly(4);
+                .containsExactly(4, 1, 2, 3, 4);
     }
 
     @Test
@@ -279,7 +279,7 @@ class MetadataStateTest {
                 image.level(),
                 image.nodes(),
                 image.membership(),
-                image.topics(),
+                image.indexedTopics(),
                 new LinkedHashSet<>(deleted),
                 image.groupConfigs(),
                 image.access(),

@@ -87,6 +87,7 @@ class RecoveryPlanProperties {
             if (random.nextInt(3) == 0) {
                 metadata.accept(Commands.moveReplicas(
                         List.of(Commands.move(id, shuffledNodes().subList(0, assigned.size())))));
+                metadata.plan();
             }
             voters.put(
                     id,
@@ -168,7 +169,7 @@ class RecoveryPlanProperties {
         }
 
         Map<PartitionId, List<Integer>> replicas() {
-            return new MetadataDraft(image()).replicas();
+            return metadata.replicas();
         }
 
         RecoveryPlan plan() {
@@ -190,6 +191,7 @@ class RecoveryPlanProperties {
         void finish() {
             for (int round = 0; ; round++) {
                 assertThat(round).isLessThan(1_000);
+                metadata.plan();
                 ClusterMembership membership = image().membership();
                 if (membership.reassignments().isEmpty()
                         && membership.departed().isEmpty()) {

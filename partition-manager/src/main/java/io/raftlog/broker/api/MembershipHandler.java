@@ -6,12 +6,14 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.MetadataState;
+import io.raftlog.metadata.NodeState;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
+import io.raftlog.metadata.plan.PlanInputs;
+import io.raftlog.metadata.plan.RebalancePlan;
+import io.raftlog.metadata.plan.RepairPlan;
 import io.raftlog.metadata.v1.Command;
-import io.raftlog.metadata.v1.Move;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.CancelMoveRequest;
@@ -23,6 +25,8 @@ import io.raftlog.protocol.v1.MoveReplicasResponse;
 import io.raftlog.protocol.v1.RaiseLevelResponse;
 import io.raftlog.protocol.v1.ReplicaMove;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -46,18 +50,18 @@ public final class MembershipHandler {
     }
 
     public CompletableFuture<MoveReplicasResponse> move(MoveReplicasRequest request) {
-        return change(image -> Commands.moveReplicas(targets(request, image)), request.getDryRun())
+        return change(image -> commands(request, image), request.getDryRun())
                 .thenApply(moves ->
                         MoveReplicasResponse.newBuilder().addAllMoves(moves).build());
     }
 
-    private List<Move> targets(MoveReplicasRequest request, MetadataImage image) {
-        return request.getEvenOut()
-                ? MetadataState.movesToEvenOut(image)
-                : request.getMovesList().stream()
-                        .map(move ->
-                                Commands.move(partition(move.getTopic(), move.getPartition(), image), move.getToList()))
-                        .toList();
+    private List<Command> commands(MoveReplicasRequest request, MetadataImage image) {
+        if (request.getEvenOut()) {
+            return Commands.planMoves(RebalancePlan.moves(image, PlanInputs.NONE, Reassignment.Reason.REQUESTED));
+        }
+        return List.of(Commands.moveReplicas(request.getMovesList().stream()
+                .map(move -> Commands.move(partition(move.getTopic(), move.getPartition(), image), move.getToList()))
+                .toList()));
     }
 
     public CompletableFuture<CancelMoveResponse> cancel(CancelMoveRequest request) {
@@ -85,7 +89,7 @@ public final class MembershipHandler {
             case CHANGE_UNKNOWN, UNRECOGNIZED ->
                 throw RequestException.invalid("this version does not support the requested node change");
         };
-        Function<MetadataImage, Command> ifRegistered = image -> {
+        Function<MetadataImage, List<Command>> ifRegistered = image -> {
             if (image.node(nodeId).isEmpty()) {
                 throw new RequestException(
                         ErrorCode.UNKNOWN_NODE,
@@ -93,11 +97,38 @@ public final class MembershipHandler {
                                 + image.nodes().keySet(),
                         "see the nodes: raftlog node list");
             }
-            return command;
+            return withEvacuation(command, nodeId, image);
         };
         return change(ifRegistered, request.getDryRun())
                 .thenApply(moves ->
                         ChangeNodeResponse.newBuilder().addAllMoves(moves).build());
+    }
+
+    /**
+     * Returns the command, followed by the moves that empty the node if the command makes it leave. The metadata leader
+     * would plan them too, but the caller is to see them, or why there are none.
+     */
+    private static List<Command> withEvacuation(Command command, int nodeId, MetadataImage before) {
+        List<Command> commands = new ArrayList<>(List.of(command));
+        MetadataImage after = MetadataAccess.dryRun(before, commands);
+        NodeState state = after.membership().state(nodeId);
+        if (state == NodeState.ACTIVE || state == before.membership().state(nodeId)) {
+            return commands;
+        }
+        RepairPlan plan = RepairPlan.of(after, PlanInputs.NONE);
+        List<PartitionId> stranded = plan.stranded().stream()
+                .filter(partition -> after.replicas(partition).contains(nodeId))
+                .toList();
+        if (!stranded.isEmpty()) {
+            throw new RequestException(
+                    ErrorCode.INVALID_PLACEMENT,
+                    "there is no other node for " + stranded.size() + " of the replicas on node " + nodeId
+                            + ", starting with " + after.nameOf(stranded.get(0)),
+                    "add a node first: raftlog local add, or start a server with a new node.id");
+        }
+        commands.addAll(Commands.planMoves(
+                plan.moves().stream().filter(move -> move.leaves(nodeId)).toList()));
+        return commands;
     }
 
     /** Raises the cluster level to the highest one that every node supports. */
@@ -123,11 +154,22 @@ public final class MembershipHandler {
                 RaiseLevelResponse.newBuilder().setLevel(image.level()).build());
     }
 
-    /** Creates a command from a fresh image and applies it. Returns the moves that it starts. */
-    private CompletableFuture<List<ReplicaMove>> change(Function<MetadataImage, Command> command, boolean dryRun) {
+    /** Plans commands from a fresh image and applies them. Returns the moves that they start. */
+    private CompletableFuture<List<ReplicaMove>> change(Function<MetadataImage, List<Command>> plan, boolean dryRun) {
         return metadata.freshImage()
-                .thenCompose(before ->
-                        metadata.change(command.apply(before), dryRun).thenApply(after -> started(before, after)));
+                .thenCompose(before -> metadata.compute(() -> plan.apply(before))
+                        .thenCompose(commands -> dryRun
+                                ? metadata.compute(() -> MetadataAccess.dryRun(before, commands))
+                                : inOrder(before, commands))
+                        .thenApply(after -> started(before, after)));
+    }
+
+    private CompletableFuture<MetadataImage> inOrder(MetadataImage before, List<Command> commands) {
+        CompletableFuture<MetadataImage> applied = CompletableFuture.completedFuture(before);
+        for (Command command : commands) {
+            applied = applied.thenCompose(image -> metadata.change(command));
+        }
+        return applied;
     }
 
     private PartitionId partition(String name, int partition, MetadataImage image) {
@@ -136,10 +178,14 @@ public final class MembershipHandler {
         return topic.partitionId(partition);
     }
 
-    /** All reassignments in progress. */
+    /** All reassignments in progress, in the order of their topics' names. */
     static List<ReplicaMove> moves(MetadataImage image) {
+        return describe(image.membership().reassignments().values(), image);
+    }
+
+    private static List<ReplicaMove> describe(Collection<Reassignment> steps, MetadataImage image) {
         List<ReplicaMove> moves = new ArrayList<>();
-        for (Reassignment step : image.membership().reassignments().values()) {
+        for (Reassignment step : steps) {
             image.topic(step.partition().topicId())
                     .ifPresent(
                             topic -> moves.add(describe(topic, step.partition().partition(), step.target())
@@ -148,6 +194,7 @@ public final class MembershipHandler {
                                     .setPhase(phase(step))
                                     .build()));
         }
+        moves.sort(Comparator.comparing(ReplicaMove::getTopic));
         return moves;
     }
 
@@ -167,12 +214,14 @@ public final class MembershipHandler {
      * reordered.
      */
     private static List<ReplicaMove> started(MetadataImage before, MetadataImage after) {
-        List<ReplicaMove> earlier = moves(before);
-        List<ReplicaMove> started = moves(after);
-        started.removeIf(move -> earlier.stream()
-                .anyMatch(other -> other.getTopic().equals(move.getTopic())
-                        && other.getPartition() == move.getPartition()
-                        && other.getToList().equals(move.getToList())));
+        List<ReplicaMove> started = describe(
+                after.membership().reassignments().values().stream()
+                        .filter(step -> before.membership()
+                                .reassignment(step.partition())
+                                .filter(earlier -> earlier.target().equals(step.target()))
+                                .isEmpty())
+                        .toList(),
+                after);
         for (RegisteredTopic topic : before.topics().values()) {
             RegisteredTopic changed = after.topic(topic.id()).orElse(topic);
             for (int partition = 0; partition < topic.partitions().size(); partition++) {

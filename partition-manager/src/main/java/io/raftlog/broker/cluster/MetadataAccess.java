@@ -19,6 +19,7 @@ import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.ProposalRejectedException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -28,6 +29,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Reads and changes the metadata for request handlers. Futures fail with a {@link RequestException} whose code says
@@ -213,14 +215,22 @@ public final class MetadataAccess {
         if (!dryRun) {
             return change(command);
         }
-        // A dry run is expensive, because it visits all topics. Submit dry runs to the executor one at a time, so that
-        // thousands of them do not delay the fetches that share it.
-        return freshImage()
-                .thenCompose(image -> dryRuns.supply(this, () -> {
-                    var state = new MetadataState(image);
-                    accepted(state.apply(command));
-                    return state.image();
-                }));
+        return freshImage().thenCompose(image -> compute(() -> dryRun(image, List.of(command))));
+    }
+
+    /**
+     * Runs a plan or a dry run. These are submitted to the executor one at a time, so that thousands of them do not
+     * delay the fetches that share it.
+     */
+    public <T> CompletableFuture<T> compute(Supplier<T> expensive) {
+        return dryRuns.supply(this, expensive);
+    }
+
+    /** Returns the image that the commands would lead to. Throws {@link RequestException} if one is refused. */
+    public static MetadataImage dryRun(MetadataImage image, List<Command> commands) {
+        var state = new MetadataState(image);
+        commands.forEach(command -> accepted(state.apply(command)));
+        return state.image();
     }
 
     private static MetadataReply accepted(MetadataReply reply) {

@@ -50,13 +50,13 @@ public final class GroupNames {
         metadataGroup = id;
     }
 
+    /** Runs on the apply thread, so it looks for deleted topics only after a deletion, which replaces their set. */
+    @SuppressWarnings("ReferenceEquality")
     public synchronized void update(MetadataImage next) {
-        for (RegisteredTopic topic : image.topics().values()) {
-            if (next.topic(topic.id()).isEmpty()) {
-                deleted.put(topic.id(), topic);
-                if (deleted.size() > MAX_DELETED) {
-                    deleted.remove(deleted.keySet().iterator().next());
-                }
+        if (next.deletedTopics() != image.deletedTopics()) {
+            next.deletedTopics().forEach(id -> image.topic(id).ifPresent(topic -> deleted.put(id, topic)));
+            while (deleted.size() > MAX_DELETED) {
+                deleted.remove(deleted.keySet().iterator().next());
             }
         }
         image = next;

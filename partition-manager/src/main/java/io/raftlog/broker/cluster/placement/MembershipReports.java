@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Proposes the commands of this node's background tasks to the metadata group. These commands are called reports.
- * Callers do not wait for the reply: they repeat a report until the local copy of the metadata reflects it. A
+ * Callers need not wait for the reply: they repeat a report until the local copy of the metadata reflects it. A
  * repetition is dropped while the report is in flight, so that copies do not pile up when the metadata group is slow.
  *
  * <p>Thread-safe.
@@ -32,13 +32,17 @@ public final class MembershipReports {
         this.images = images;
     }
 
-    public void report(Command command) {
+    /**
+     * Proposes a report. The future completes when this node has applied it, or at once for a repetition. Failures are
+     * logged.
+     */
+    public CompletableFuture<?> report(Command command) {
         Object key = keyOf(command);
         if (!inFlight.add(key)) {
-            return;
+            return CompletableFuture.completedFuture(null);
         }
         Enum<?> kind = command.hasMembership() ? command.getMembership().getChangeCase() : command.getCommandCase();
-        CompletableFuture.completedFuture(command)
+        return CompletableFuture.completedFuture(command)
                 .thenCompose(group::propose)
                 .thenCompose(reply -> {
                     if (reply instanceof MetadataReply.Refused refused) {

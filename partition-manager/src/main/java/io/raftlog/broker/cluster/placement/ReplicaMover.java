@@ -66,7 +66,7 @@ public final class ReplicaMover {
         UUID group = step.partition().asUuid();
         Optional<RaftGroupStatus> status = groups.status(group).filter(RaftGroupStatus::leaderReady);
         Optional<RaftGroupMembership> members = groups.membership(group);
-        List<Integer> assigned = replicas(step.partition(), image);
+        List<Integer> assigned = image.replicas(step.partition());
         if (status.isEmpty() || members.isEmpty() || assigned.isEmpty()) {
             return;
         }
@@ -188,12 +188,6 @@ public final class ReplicaMover {
 
     private static List<Integer> without(List<Integer> assigned, Reassignment step) {
         return assigned.stream().filter(id -> id != step.outgoing()).toList();
-    }
-
-    private static List<Integer> replicas(PartitionId partition, MetadataImage image) {
-        return image.topic(partition.topicId())
-                .map(topic -> topic.partitions().get(partition.partition()).replicas())
-                .orElse(List.of());
     }
 
     private static Optional<List<RaftMember>> members(List<Integer> nodeIds, MetadataImage image) {

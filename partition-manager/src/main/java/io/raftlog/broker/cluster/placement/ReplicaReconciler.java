@@ -182,13 +182,14 @@ public final class ReplicaReconciler {
         Set<PartitionId> assigned = new LinkedHashSet<>();
         for (RegisteredTopic topic : image.topics().values()) {
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                PartitionId id = topic.partitionId(partition);
-                if (topic.partitions().get(partition).replicas().contains(nodeId)
-                        || incoming(id, image).isPresent()) {
-                    assigned.add(id);
+                if (topic.partitions().get(partition).replicas().contains(nodeId)) {
+                    assigned.add(topic.partitionId(partition));
                 }
             }
         }
+        image.membership().reassignments().values().stream()
+                .filter(step -> step.incoming() == nodeId)
+                .forEach(step -> assigned.add(step.partition()));
         return assigned;
     }
 

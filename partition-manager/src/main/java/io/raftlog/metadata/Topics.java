@@ -1,0 +1,106 @@
+package io.raftlog.metadata;
+
+import io.raftlog.model.PartitionId;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.pcollections.TreePMap;
+
+/**
+ * The topics of an image, and how many replicas they put on each node. A changed copy shares all other topics with the
+ * original, so a change costs the same in a cluster of any size.
+ *
+ * <p>Immutable.
+ */
+final class Topics {
+    static final Topics NONE = of(List.of());
+
+    /** @param leaders the number of partitions for which the node is the preferred leader */
+    record Load(int replicas, int leaders) {
+        private static final Load NONE = new Load(0, 0);
+
+        private Load plus(Load other) {
+            return new Load(replicas + other.replicas, leaders + other.leaders);
+        }
+    }
+
+    private final TreePMap<String, RegisteredTopic> byName;
+    private final TreePMap<UUID, RegisteredTopic> byId;
+    private final Map<Integer, Load> loads;
+
+    private Topics(
+            TreePMap<String, RegisteredTopic> byName, TreePMap<UUID, RegisteredTopic> byId, Map<Integer, Load> loads) {
+        this.byName = byName;
+        this.byId = byId;
+        this.loads = loads;
+    }
+
+    /** Throws {@link IllegalArgumentException} if two topics have the same name or id. */
+    static Topics of(Collection<RegisteredTopic> topics) {
+        SortedMap<String, RegisteredTopic> byName = new TreeMap<>();
+        SortedMap<UUID, RegisteredTopic> byId = new TreeMap<>();
+        Map<Integer, Load> loads = new HashMap<>();
+        for (RegisteredTopic topic : topics) {
+            if (byName.put(topic.name(), topic) != null || byId.put(topic.id(), topic) != null) {
+                throw new IllegalArgumentException("two topics have the name or the id of " + topic.name());
+            }
+            topic.partitions().forEach(partition -> count(loads, partition, 1));
+        }
+        return new Topics(TreePMap.fromSortedMap(byName), TreePMap.fromSortedMap(byId), loads);
+    }
+
+    SortedMap<String, RegisteredTopic> byName() {
+        return byName;
+    }
+
+    Optional<RegisteredTopic> find(UUID id) {
+        return Optional.ofNullable(byId.get(id));
+    }
+
+    /** The nodes of a partition; empty if it does not exist. */
+    List<Integer> replicas(PartitionId partition) {
+        RegisteredTopic topic = byId.get(partition.topicId());
+        return topic != null && topic.hasPartition(partition.partition())
+                ? topic.partitions().get(partition.partition()).replicas()
+                : List.of();
+    }
+
+    Load load(int nodeId) {
+        return loads.getOrDefault(nodeId, Load.NONE);
+    }
+
+    /** Adds a topic, or replaces the one with its id. A topic keeps its name and never loses partitions. */
+    Topics with(RegisteredTopic topic) {
+        List<PartitionAssignment> before =
+                find(topic.id()).map(RegisteredTopic::partitions).orElse(List.of());
+        Map<Integer, Load> changed = new HashMap<>(loads);
+        for (int i = 0; i < topic.partitions().size(); i++) {
+            PartitionAssignment now = topic.partitions().get(i);
+            if (i >= before.size()) {
+                count(changed, now, 1);
+            } else if (!now.replicas().equals(before.get(i).replicas())) {
+                count(changed, before.get(i), -1);
+                count(changed, now, 1);
+            }
+        }
+        return new Topics(byName.plus(topic.name(), topic), byId.plus(topic.id(), topic), changed);
+    }
+
+    Topics without(RegisteredTopic topic) {
+        Map<Integer, Load> changed = new HashMap<>(loads);
+        topic.partitions().forEach(partition -> count(changed, partition, -1));
+        return new Topics(byName.minus(topic.name()), byId.minus(topic.id()), changed);
+    }
+
+    private static void count(Map<Integer, Load> loads, PartitionAssignment partition, int by) {
+        List<Integer> replicas = partition.replicas();
+        for (int i = 0; i < replicas.size(); i++) {
+            loads.merge(replicas.get(i), new Load(by, i == 0 ? by : 0), Load::plus);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package io.raftlog.metadata.plan;
+
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.Reassignment;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Chooses the queued moves that start now. Copies are limited by the bytes in flight at their receiver and at their
+ * source, and not in the cluster as a whole. The partitions with the fewest live replicas go first.
+ *
+ * <p>An instance is used for a single round.
+ */
+public final class CopySchedule {
+    /** A node gets another copy while it receives fewer bytes than this: 2 large replicas, or 8 small ones. */
+    private static final long MAX_RECEIVING_BYTES = 1L << 30;
+    /** A node sends another copy while it sends fewer bytes than this: 4 large replicas, or 16 small ones. */
+    private static final long MAX_SENDING_BYTES = 2L << 30;
+    /** The least that a copy counts, because even an empty one opens a Raft group and changes its members. */
+    private static final long MIN_COPY_BYTES = 128L << 20;
+    /** The most that a copy counts, so that one huge replica does not block its nodes. An unknown size counts so. */
+    private static final long MAX_COPY_BYTES = 512L << 20;
+
+    /** @param live how many replicas respond if some are missing, and otherwise {@link Integer#MAX_VALUE} */
+    private record Copy(Reassignment step, int source, long bytes, int live) {}
+
+    private static final Comparator<Copy> MOST_URGENT_FIRST = Comparator.comparingInt(Copy::live)
+            .thenComparing(copy -> copy.step().reason() == Reassignment.Reason.BALANCE);
+
+    private final MetadataImage image;
+    private final PlanInputs inputs;
+    private final Map<Integer, Long> receiving = new HashMap<>();
+    private final Map<Integer, Long> sending = new HashMap<>();
+
+    private CopySchedule(MetadataImage image, PlanInputs inputs) {
+        this.image = image;
+        this.inputs = inputs;
+    }
+
+    /** Returns the queued reassignments to start, the most urgent first. */
+    public static List<Reassignment> startable(MetadataImage image, PlanInputs inputs) {
+        return new CopySchedule(image, inputs).choose();
+    }
+
+    private List<Reassignment> choose() {
+        List<Copy> queued = new ArrayList<>();
+        for (Reassignment step : image.membership().reassignments().values()) {
+            if (step.phase() == Reassignment.Phase.QUEUED && mayStart(step)) {
+                queued.add(copy(step));
+            } else if (step.phase() == Reassignment.Phase.ADDING && !inputs.lacksMajority(voters(step))) {
+                count(copy(step));
+            }
+        }
+        queued.sort(MOST_URGENT_FIRST);
+        List<Reassignment> started = new ArrayList<>();
+        for (Copy copy : queued) {
+            if (receiving.getOrDefault(copy.step().incoming(), 0L) < MAX_RECEIVING_BYTES
+                    && sending.getOrDefault(copy.source(), 0L) < MAX_SENDING_BYTES) {
+                count(copy);
+                started.add(copy.step());
+            }
+        }
+        return started;
+    }
+
+    private boolean mayStart(Reassignment step) {
+        // While a move is queued, a repair can still choose another receiver.
+        return (!step.yieldsToRepair() || inputs.mayReceive(step.incoming())) && !inputs.lacksMajority(voters(step));
+    }
+
+    private void count(Copy copy) {
+        receiving.merge(copy.step().incoming(), copy.bytes(), Long::sum);
+        if (!inputs.silent().contains(copy.step().incoming())) {
+            sending.merge(copy.source(), copy.bytes(), Long::sum);
+        }
+    }
+
+    private Copy copy(Reassignment step) {
+        List<Integer> live = inputs.responding(voters(step));
+        int replicationFactor =
+                image.topic(step.partition().topicId()).orElseThrow().replicationFactor();
+        long size = inputs.sizes().getOrDefault(step.partition(), MAX_COPY_BYTES);
+        return new Copy(
+                step,
+                source(step, live),
+                Math.max(MIN_COPY_BYTES, Math.min(size, MAX_COPY_BYTES)),
+                live.size() < replicationFactor ? live.size() : Integer.MAX_VALUE);
+    }
+
+    /** The leader sends the copy. If its own replica moves, it hands the partition to another replica first. */
+    private int source(Reassignment step, List<Integer> live) {
+        int leader = inputs.leaders().applyAsInt(step.partition());
+        return leader != step.outgoing() && live.contains(leader)
+                ? leader
+                : live.stream()
+                        .filter(nodeId -> nodeId != step.outgoing())
+                        .findFirst()
+                        .orElse(step.outgoing());
+    }
+
+    /** The voters before the copy. A replica that is being rebuilt has left its group. */
+    private List<Integer> voters(Reassignment step) {
+        return image.replicas(step.partition()).stream()
+                .filter(nodeId -> nodeId != step.incoming())
+                .toList();
+    }
+}
