@@ -118,6 +118,16 @@ class ScenarioTest {
                 fault(FaultKind.POWER, 2));
     }
 
+    @LongRunning("about two minutes")
+    @Test
+    void theRacksOfALeaderAndOfTheMetadataLeaderAreCutOff() throws Exception {
+        assertValid(
+                LAYOUT.withNodes(5).withRacks(3),
+                cluster -> Testbed.of(cluster, SEED),
+                fault(FaultKind.ISOLATE_RACK, 6),
+                fault(FaultKind.ISOLATE_RACK, FaultTarget.METADATA_LEADER, 6));
+    }
+
     @LongRunning("about a minute")
     @Test
     void theCableOfALeaderIsPulled() throws Exception {

@@ -56,6 +56,8 @@ public enum FaultKind {
     POWER("power", Requirement.DISKS),
     /** Changes the clock of a node. */
     CLOCK("clock", Requirement.CLOCKS),
+    /** A network partition between a whole rack and the other nodes. */
+    ISOLATE_RACK("isolate-rack", Requirement.RACKS),
     /** Moves a replica from one node to another. */
     MOVE("move", Requirement.SPARE_NODE);
 
@@ -66,6 +68,8 @@ public enum FaultKind {
         DISKS,
         CABLES,
         CLOCKS,
+        /** The cluster has enough racks to survive the loss of one. */
+        RACKS,
         /** The cluster has more nodes than a partition has replicas, so that a replica can be moved. */
         SPARE_NODE
     }
@@ -101,7 +105,7 @@ public enum FaultKind {
      */
     public Optional<String> unavailable() {
         return switch (requirement) {
-            case NOTHING, SPARE_NODE -> Optional.empty();
+            case NOTHING, RACKS, SPARE_NODE -> Optional.empty();
             case TRACING -> SystemCallFault.unavailable();
             case DISKS -> LoopDisk.unavailable();
             case CABLES -> NodeCables.unavailable();

@@ -11,6 +11,7 @@ import io.raftlog.common.Futures;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -62,7 +63,7 @@ public record MovingReplica(int node, boolean cancelled, long seed) implements N
                     .flatMap(topic -> topic.partitions().stream()
                             .filter(partition -> partition.replicas().size()
                                     < testbed.nodes().size())
-                            .map(partition -> target(topic, partition, testbed.nodes(), random)))
+                            .map(partition -> target(topic, partition, testbed, random)))
                     .toList();
             if (possible.isEmpty()) {
                 throw new IllegalStateException("no replica can move: each partition has one on every node");
@@ -73,16 +74,26 @@ public record MovingReplica(int node, boolean cancelled, long seed) implements N
         }
     }
 
-    private ReplicaTarget target(Topic topic, Topic.Partition partition, Set<Integer> nodes, Random random) {
+    private ReplicaTarget target(Topic topic, Topic.Partition partition, Testbed testbed, Random random) {
         List<Integer> replicas = new ArrayList<>(partition.replicas());
         if (replicas.contains(node)) {
-            Set<Integer> spare = new TreeSet<>(nodes);
+            Set<Integer> spare = new TreeSet<>(testbed.nodes());
             spare.removeAll(replicas);
-            replicas.set(replicas.indexOf(node), List.copyOf(spare).get(random.nextInt(spare.size())));
+            replicas.set(replicas.indexOf(node), partner(spare, testbed, random));
         } else {
-            replicas.set(random.nextInt(replicas.size()), node);
+            replicas.set(replicas.indexOf(partner(replicas, testbed, random)), node);
         }
         return new ReplicaTarget(new TopicPartition(topic.name(), partition.partition()), replicas);
+    }
+
+    /** Picks the other node of the move, from the same rack if possible, so that the partition stays spread. */
+    private int partner(Collection<Integer> candidates, Testbed testbed, Random random) {
+        String rack = testbed.rackOf(node);
+        List<Integer> near = candidates.stream()
+                .filter(other -> testbed.rackOf(other).equals(rack))
+                .toList();
+        List<Integer> possible = near.isEmpty() ? List.copyOf(candidates) : near;
+        return possible.get(random.nextInt(possible.size()));
     }
 
     @Override

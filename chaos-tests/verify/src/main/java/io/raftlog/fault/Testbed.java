@@ -102,6 +102,11 @@ public final class Testbed implements AutoCloseable {
         return network.nodes();
     }
 
+    /** The rack of a node; empty if it has none. */
+    public String rackOf(int node) {
+        return cluster.rackOf(node);
+    }
+
     Set<Integer> othersThan(int node) {
         Set<Integer> others = new TreeSet<>(nodes());
         others.remove(node);

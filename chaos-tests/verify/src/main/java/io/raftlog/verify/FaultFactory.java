@@ -11,6 +11,7 @@ import io.raftlog.fault.FlappingLink;
 import io.raftlog.fault.FullDisk;
 import io.raftlog.fault.HalfClosedConnections;
 import io.raftlog.fault.HostileCallers;
+import io.raftlog.fault.IsolatedRack;
 import io.raftlog.fault.Kill;
 import io.raftlog.fault.MovingReplica;
 import io.raftlog.fault.NetworkPartition;
@@ -31,6 +32,8 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 
 /** Creates a {@link Fault} of a given kind for a node. All other parameters are derived from a seed. */
 final class FaultFactory {
@@ -47,8 +50,8 @@ final class FaultFactory {
 
     private FaultFactory() {}
 
-    /** @param nodes all nodes of the cluster, which a rolling restart needs */
-    static Fault of(FaultKind kind, long seed, int node, Collection<Integer> nodes) {
+    /** @param nodes all nodes of the cluster, for the faults that affect more than one */
+    static Fault of(FaultKind kind, long seed, int node, Collection<Integer> nodes, IntFunction<String> rackOf) {
         var random = new Random(seed);
         return switch (kind) {
             case KILL -> new Kill(node);
@@ -64,6 +67,15 @@ final class FaultFactory {
             case SLOW -> new SlowLink(node, millis(random, MAX_DELAY_MS), millis(random, MAX_DELAY_MS));
             case FLAP ->
                 new FlappingLink(node, cutState(random), millis(random, MAX_FLAP_MS), millis(random, MAX_FLAP_MS));
+            case ISOLATE_RACK -> {
+                String rack = rackOf.apply(node);
+                yield new IsolatedRack(
+                        rack,
+                        nodes.stream()
+                                .filter(other -> rackOf.apply(other).equals(rack))
+                                .collect(Collectors.toSet()),
+                        cutState(random));
+            }
             case UNPLUG -> new PulledCable(node);
             case RESET -> new BrokenConnections(node);
             case HALF_CLOSE -> new HalfClosedConnections(node);

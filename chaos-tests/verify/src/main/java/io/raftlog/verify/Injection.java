@@ -86,7 +86,7 @@ final class Injection {
      */
     private boolean hadEffect() {
         return switch (fault.kind()) {
-            case CUT, ONE_WAY, SLOW, FLAP -> testbed.network().affectedBytes() > affectedBytesBefore;
+            case CUT, ISOLATE_RACK, ONE_WAY, SLOW, FLAP -> testbed.network().affectedBytes() > affectedBytesBefore;
             case RESET, HALF_CLOSE -> connections > 0;
             case FSYNC ->
                 fault.nodes().stream()
@@ -121,7 +121,7 @@ final class Injection {
         recorder.nemesis(
                 fault.kind().label(),
                 EventPayload.json(fault.nodes().stream().map(node -> "n" + node).toList()),
-                // A majority is always healthy, because only one node is broken at a time.
+                // A majority is always healthy, because only one node or rack is broken at a time.
                 Details.of("step", step).with("what", fault.description()).with("majority", true));
     }
 }

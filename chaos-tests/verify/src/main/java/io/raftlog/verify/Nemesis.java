@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 
 /**
  * Injects the planned faults one at a time. For each, it selects a node, injects the fault, heals it, and waits until
- * the cluster has recovered. Only one node is faulty at a time, although two faults may overlap on that node. Injection
+ * the cluster has recovered. Only one node or rack is faulty at a time; two faults may overlap on a node. Injection
  * stops if the cluster does not recover, so that each problem can be attributed to one fault.
  *
  * <p>Confined to one thread.
@@ -151,7 +151,7 @@ final class Nemesis {
     }
 
     private Fault fault(FaultKind kind, long seed, int node) {
-        Fault fault = FaultFactory.of(kind, seed, node, testbed.nodes());
+        Fault fault = FaultFactory.of(kind, seed, node, testbed.nodes(), testbed::rackOf);
         return fault instanceof ClockJump jump && testbed.cluster().keys().isPresent()
                 ? jump.withinCertificates()
                 : fault;

@@ -36,10 +36,12 @@ public record VerifyPlan(
      * Creates a plan with random faults of the given kinds. Kinds that are unavailable are skipped.
      *
      * @param nodes the number of nodes
+     * @param racks the number of racks, over which the nodes are spread evenly; 0 for none
      */
     public static VerifyPlan random(
             WorkloadPlan workload,
             int nodes,
+            int racks,
             Duration duration,
             Collection<FaultKind> kinds,
             Path report,
@@ -47,7 +49,7 @@ public record VerifyPlan(
         Map<String, String> skipped = new TreeMap<>();
         List<FaultKind> possible = new ArrayList<>();
         for (FaultKind kind : kinds) {
-            impossible(kind, workload.replicationFactor(), nodes)
+            impossible(kind, workload.replicationFactor(), nodes, racks)
                     .ifPresentOrElse(reason -> skipped.put(kind.label(), reason), () -> possible.add(kind));
         }
         return new VerifyPlan(
@@ -60,7 +62,11 @@ public record VerifyPlan(
                 command);
     }
 
-    private static Optional<String> impossible(FaultKind kind, int replicas, int nodes) {
+    private static Optional<String> impossible(FaultKind kind, int replicas, int nodes, int racks) {
+        if (kind.requirement() == FaultKind.Requirement.RACKS
+                && (racks == 0 || 2 * ((nodes + racks - 1) / racks) >= nodes)) {
+            return Optional.of("each rack must have less than half of the nodes: use --racks " + (nodes == 4 ? 4 : 3));
+        }
         return kind.requirement() == FaultKind.Requirement.SPARE_NODE && nodes <= replicas
                 ? Optional.of(
                         "all " + nodes + " nodes have a replica of every partition: use --nodes " + (replicas + 1))

@@ -50,7 +50,7 @@ class FaultScheduleProperties {
             @ForAll("possible") Set<FaultKind> kinds, @ForAll long seed) {
         for (PlannedFault planned : first(50, kinds, seed)) {
             planned.overlap().ifPresent(second -> {
-                Fault fault = FaultFactory.of(second.kind(), second.seed(), 2, NODES);
+                Fault fault = FaultFactory.of(second.kind(), second.seed(), 2, NODES, node -> "rack-" + node);
 
                 assertThat(kinds).contains(second.kind());
                 assertThat(second.kind()).isNotEqualTo(planned.kind());
@@ -99,7 +99,7 @@ class FaultScheduleProperties {
     }
 
     private static Fault fault(PlannedFault planned) {
-        return FaultFactory.of(planned.kind(), planned.seed(), 2, NODES);
+        return FaultFactory.of(planned.kind(), planned.seed(), 2, NODES, node -> "rack-" + node);
     }
 
     @Provide

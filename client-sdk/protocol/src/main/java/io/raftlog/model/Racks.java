@@ -1,5 +1,7 @@
 package io.raftlog.model;
 
+import java.util.Collections;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /**
@@ -17,5 +19,23 @@ public final class Racks {
         if (!rack.isEmpty() && !NAME.matcher(rack).matches()) {
             throw new IllegalArgumentException("the name of the rack is invalid");
         }
+    }
+
+    /**
+     * Returns the racks whose loss would leave a Raft group without a majority, in the order of their names.
+     *
+     * @param voters the rack of each voter of the group
+     */
+    public static List<String> indispensable(List<String> voters) {
+        return voters.stream()
+                .filter(rack -> 2 * Collections.frequency(voters, rack) >= voters.size())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    /** Names a rack in a sentence. */
+    public static String describe(String rack) {
+        return rack.isEmpty() ? "the nodes without a rack" : "rack " + rack;
     }
 }

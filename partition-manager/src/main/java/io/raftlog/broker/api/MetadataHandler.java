@@ -147,6 +147,7 @@ public final class MetadataHandler {
                 .addAllMoves(view.filterMoves(MembershipHandler.moves(image)));
         for (RegisteredNode node : image.nodes().values()) {
             response.addNodes(node(node.nodeId(), node.clientAddress())
+                    .setVoter(true)
                     .setRack(node.rack())
                     .setState(
                             switch (image.membership().state(node.nodeId())) {

@@ -34,6 +34,7 @@ import java.util.function.Consumer;
  */
 record TestbedFactory(
         int nodes,
+        int racks,
         boolean secure,
         Set<FaultKind> kinds,
         Optional<Path> upgradeFrom,
@@ -73,6 +74,7 @@ record TestbedFactory(
                     directory.resolve("cluster"),
                     LocalCluster.Layout.DEFAULT
                             .withNodes(nodes)
+                            .withRacks(racks)
                             .withSecure(secure)
                             .withFirstPort(firstPort)
                             .withConfig(nodeConfig())

@@ -81,6 +81,9 @@ public final class VerifyCommand extends Subcommand {
     @Nullable
     Integer nodes;
 
+    @Option(names = "--racks", paramLabel = "N", description = "Racks, which the nodes get in turn. Default: none.")
+    int racks;
+
     @Option(
             names = "--faults",
             paramLabel = "KIND,..",
@@ -88,6 +91,7 @@ public final class VerifyCommand extends Subcommand {
                     "The faults to inject: kill, pause, starve, restart, rolling, cut, one-way, slow, flap, reset,"
                             + " half-close, bit-rot, truncate, wipe; fsync and slow-disk (need strace);"
                             + " disk-full, power and unplug (need root on Linux); clock (needs a C compiler);"
+                            + " isolate-rack (needs three racks);"
                             + " move (needs four nodes); churn (creates and deletes topics during the whole run);"
                             + " hostile (attacks all ports of a node); or all, or none."
                             + " Default: " + DEFAULT_FAULTS + ".")
@@ -146,6 +150,9 @@ public final class VerifyCommand extends Subcommand {
         if (nodes() < MIN_NODES || nodes() > MAX_NODES) {
             throw CommandFailure.usage("--nodes must be " + MIN_NODES + " to " + MAX_NODES);
         }
+        if (racks < 0 || racks > nodes()) {
+            throw CommandFailure.usage("--racks must be 0 to the number of nodes, " + nodes());
+        }
         if (upgradeFrom != null
                 && (faults != null || client == WorkloadClient.KAFKA || global().bootstrapServers != null)) {
             throw CommandFailure.usage(
@@ -181,11 +188,13 @@ public final class VerifyCommand extends Subcommand {
                 .toList();
         Set<FaultKind> kinds = upgradeFrom == null ? kinds(labels) : Set.of(FaultKind.ROLLING);
         boolean churn = labels.contains(ALL) || labels.contains(CHURN);
-        say("starting " + nodes() + (secure ? " secured" : "") + " nodes · seed " + runSeed + " · faults "
+        say("starting " + nodes() + (secure ? " secured" : "") + " nodes"
+                + (racks == 0 ? "" : " in " + Units.plural(racks, "rack")) + " · seed " + runSeed + " · faults "
                 + Stream.concat(kinds.stream().map(FaultKind::label), churn ? Stream.of(CHURN) : Stream.empty())
                         .collect(Collectors.joining(",")));
         TestbedFactory factory = new TestbedFactory(
                 nodes(),
+                racks,
                 secure,
                 kinds,
                 Optional.ofNullable(upgradeFrom).map(this::resolved),
@@ -198,7 +207,7 @@ public final class VerifyCommand extends Subcommand {
             WorkloadPlan usual = workload("verify", runSeed);
             WorkloadPlan workload = churn ? usual.withChurn() : usual;
             VerifyPlan plan = upgradeFrom == null
-                    ? VerifyPlan.random(workload, nodes(), duration, kinds, folder, commandLine(runSeed))
+                    ? VerifyPlan.random(workload, nodes(), racks, duration, kinds, folder, commandLine(runSeed))
                     : VerifyPlan.upgrade(workload, duration, folder, commandLine(runSeed));
             LocalCluster cluster = testbed.get().cluster();
             WorkloadUser user = WorkloadUser.create(cluster);
@@ -224,6 +233,9 @@ public final class VerifyCommand extends Subcommand {
         }
         if (nodes != null) {
             throw localClusterOnly("--nodes");
+        }
+        if (racks != 0) {
+            throw localClusterOnly("--racks");
         }
         if (secure) {
             throw localClusterOnly("--secure");
@@ -309,6 +321,7 @@ public final class VerifyCommand extends Subcommand {
     private String commandLine(long runSeed) {
         return "raftlog verify --duration " + duration.toMillis() + "ms --seed " + runSeed
                 + (nodes == null ? "" : " --nodes " + nodes)
+                + (racks == 0 ? "" : " --racks " + racks)
                 + (secure ? " --secure" : "")
                 + (faults == null ? "" : " --faults " + faults)
                 + (client == WorkloadClient.RAFTLOG ? "" : " --client kafka")

@@ -24,8 +24,16 @@ public record ClusterDescription(String clusterId, OptionalInt metadataLeader, L
      * @param address the node's client address, or its peer address if it has not joined yet
      * @param status empty if the node did not respond in time, or if the caller may not describe the cluster
      * @param unreachable why there is no status; empty if there is one
+     * @param rack the node's {@code node.rack}; empty if it has none, or has not joined yet
+     * @param voter whether the node votes in the metadata group
      */
-    public record Node(int nodeId, NodeAddress address, Optional<NodeStatus> status, String unreachable) {
+    public record Node(
+            int nodeId,
+            NodeAddress address,
+            Optional<NodeStatus> status,
+            String unreachable,
+            String rack,
+            boolean voter) {
         public boolean reachable() {
             return status.isPresent();
         }

@@ -12,10 +12,12 @@ import java.util.function.ToLongFunction;
  * <p>Immutable.
  *
  * @param partitions the partitions, ordered by number
+ * @param racks the rack of each node of the cluster that has one, by node id
  */
-public record TopicDescription(Topic topic, List<Partition> partitions) {
+public record TopicDescription(Topic topic, List<Partition> partitions, Map<Integer, String> racks) {
     public TopicDescription {
         partitions = List.copyOf(partitions);
+        racks = Map.copyOf(racks);
     }
 
     /** The number of records in all partitions; empty if a leader did not respond. */

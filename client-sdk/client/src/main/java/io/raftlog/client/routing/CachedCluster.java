@@ -2,6 +2,7 @@ package io.raftlog.client.routing;
 
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.PartitionInfo;
 import java.util.Collection;
 import java.util.HashMap;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param metadataLeaderId the node id of the metadata leader; 0 if there is none
  * @param version the version of the metadata; 0 if unknown
  * @param awaited the peer addresses of founding nodes that have not joined yet; clients cannot call these addresses
+ * @param members what the cluster says about each registered node
  */
 public record CachedCluster(
         String clusterId,
@@ -28,8 +30,9 @@ public record CachedCluster(
         Map<Integer, NodeAddress> nodes,
         Map<Integer, NodeAddress> awaited,
         Map<String, CachedTopic> topics,
-        Map<UUID, CachedTopic> topicsById) {
-    static final CachedCluster NOTHING = new CachedCluster("", 0, 0, Map.of(), Map.of(), Map.of(), Map.of());
+        Map<UUID, CachedTopic> topicsById,
+        Map<Integer, NodeInfo> members) {
+    static final CachedCluster NOTHING = new CachedCluster("", 0, 0, Map.of(), Map.of(), Map.of(), Map.of(), Map.of());
 
     static CachedCluster of(
             String clusterId,
@@ -37,7 +40,8 @@ public record CachedCluster(
             long version,
             Map<Integer, NodeAddress> nodes,
             Map<Integer, NodeAddress> awaited,
-            Collection<CachedTopic> topics) {
+            Collection<CachedTopic> topics,
+            Map<Integer, NodeInfo> members) {
         Map<String, CachedTopic> byName = new HashMap<>();
         Map<UUID, CachedTopic> byId = new HashMap<>();
         for (CachedTopic topic : topics) {
@@ -51,11 +55,17 @@ public record CachedCluster(
                 Map.copyOf(nodes),
                 Map.copyOf(awaited),
                 Map.copyOf(byName),
-                Map.copyOf(byId));
+                Map.copyOf(byId),
+                Map.copyOf(members));
     }
 
     public Optional<CachedTopic> topic(String name) {
         return Optional.ofNullable(topics.get(name));
+    }
+
+    /** Returns the default instance for an unknown node. */
+    public NodeInfo member(int nodeId) {
+        return members.getOrDefault(nodeId, NodeInfo.getDefaultInstance());
     }
 
     /** Returns whether this metadata is older than {@code known}. */
@@ -67,7 +77,14 @@ public record CachedCluster(
     CachedCluster updated(CachedCluster newer) {
         Map<String, CachedTopic> merged = new HashMap<>(topics);
         merged.putAll(newer.topics);
-        return of(newer.clusterId, newer.metadataLeaderId, newer.version, newer.nodes, newer.awaited, merged.values());
+        return of(
+                newer.clusterId,
+                newer.metadataLeaderId,
+                newer.version,
+                newer.nodes,
+                newer.awaited,
+                merged.values(),
+                newer.members);
     }
 
     /**
@@ -77,13 +94,20 @@ public record CachedCluster(
     CachedCluster with(CachedTopic topic, long changedVersion) {
         Map<String, CachedTopic> merged = new HashMap<>(topics);
         merged.put(topic.name(), topic);
-        return of(clusterId, metadataLeaderId, Math.max(version, changedVersion), nodes, awaited, merged.values());
+        return of(
+                clusterId,
+                metadataLeaderId,
+                Math.max(version, changedVersion),
+                nodes,
+                awaited,
+                merged.values(),
+                members);
     }
 
     CachedCluster without(String topic) {
         Map<String, CachedTopic> merged = new HashMap<>(topics);
         merged.remove(topic);
-        return of(clusterId, metadataLeaderId, version, nodes, awaited, merged.values());
+        return of(clusterId, metadataLeaderId, version, nodes, awaited, merged.values(), members);
     }
 
     /** The nodes that hold the partition, the preferred leader first; empty if unknown. */

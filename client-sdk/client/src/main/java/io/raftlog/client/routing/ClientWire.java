@@ -12,6 +12,7 @@ import io.raftlog.protocol.v1.NodeInfo;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Translates between protocol messages and the client's types. Contains no other logic. */
 public final class ClientWire {
@@ -51,7 +52,9 @@ public final class ClientWire {
                 response.getTopicsList().stream()
                         .filter(topic -> !topic.hasError())
                         .map(CachedTopic::of)
-                        .toList());
+                        .toList(),
+                response.getNodesList().stream()
+                        .collect(Collectors.toMap(NodeInfo::getNodeId, node -> node, (first, repeated) -> repeated)));
     }
 
     private static Map<Integer, NodeAddress> addresses(List<NodeInfo> nodes) {

@@ -34,7 +34,8 @@ class LeaderSearchTest {
                     TOPIC,
                     TopicInfo.newBuilder()
                             .addPartitions(PartitionInfo.newBuilder().addAllReplicas(List.of(1, 2, 3)))
-                            .build())));
+                            .build())),
+            Map.of());
     private final LeaderSearch search = new LeaderSearch(PARTITION, leaders, () -> view, new Random(1));
 
     @Test

@@ -74,6 +74,11 @@ class ServiceTest {
     }
 
     @Test
+    void setupWritesTheRack() throws NodeStartException {
+        assertThat(setup("rl.invalid", "rl.invalid", "--rack", "east").rack()).isEqualTo("east");
+    }
+
+    @Test
     void nodesOnOneMachineGetDifferentPorts() throws NodeStartException {
         List<String> hosts = List.of("127.0.0.1:9501", "127.0.0.1:9502", "127.0.0.1:9503");
         List<String> listeners = new ArrayList<>();
@@ -108,9 +113,11 @@ class ServiceTest {
         assertThat(Files.getPosixFilePermissions(copy)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
 
-    private NodeConfig setup(String nodes, String host) throws NodeStartException {
+    private NodeConfig setup(String nodes, String host, String... options) throws NodeStartException {
         TestStdio run = TestStdio.create(folder.resolve(host), Map.of(), "");
-        assertThat(run.run("setup", "--cluster", "prod", "--nodes", nodes, "--host", host, "--security-off"))
+        Stream<String> command =
+                Stream.of("setup", "--cluster", "prod", "--nodes", nodes, "--host", host, "--security-off");
+        assertThat(run.run(Stream.concat(command, Stream.of(options)).toArray(String[]::new)))
                 .as(run.stderr())
                 .isZero();
         return NodeConfig.load(run.stdio().serviceConfiguration(), Map.of(), Map.of());

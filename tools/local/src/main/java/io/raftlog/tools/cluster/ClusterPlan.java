@@ -39,7 +39,7 @@ final class ClusterPlan {
                     i + 1, ports.get(i), raftPorts.get(i), kafkaPorts.get(i), httpPorts.get(i), false, location));
         }
         String clusterId = "local-" + UUID.randomUUID().toString().substring(0, 8);
-        return new ClusterState(ClusterState.FORMAT, clusterId, layout.config(), nodes);
+        return new ClusterState(ClusterState.FORMAT, clusterId, layout.config(), nodes, layout.racks());
     }
 
     private static List<Integer> kafkaPorts(int firstPort, int count) {

@@ -19,8 +19,9 @@ import java.util.stream.IntStream;
  *
  * @param format the version of the file; readers refuse unknown ones
  * @param config configuration keys of all nodes
+ * @param racks the number of racks; 0 for none
  */
-record ClusterState(int format, String clusterId, Map<String, String> config, List<Member> nodes) {
+record ClusterState(int format, String clusterId, Map<String, String> config, List<Member> nodes, int racks) {
     static final int FORMAT = 1;
 
     /**
@@ -156,10 +157,15 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
         return nodes.stream().filter(node -> node.id() == id).findFirst();
     }
 
+    /** The nodes get the racks in turn, so that the founders, and the nodes at any later time, are spread evenly. */
+    String rackOf(int id) {
+        return racks > 0 ? "rack-" + ((id - 1) % racks + 1) : "";
+    }
+
     ClusterState withConfig(Map<String, String> keys) {
         Map<String, String> merged = new TreeMap<>(config);
         merged.putAll(keys);
-        return new ClusterState(format, clusterId, merged, nodes);
+        return new ClusterState(format, clusterId, merged, nodes, racks);
     }
 
     /** Returns a copy of this state that contains the given node, replacing any node with the same id. */
@@ -168,6 +174,6 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
         all.removeIf(node -> node.id() == changed.id());
         all.add(changed);
         all.sort(Comparator.comparingInt(Member::id));
-        return new ClusterState(format, clusterId, config, all);
+        return new ClusterState(format, clusterId, config, all, racks);
     }
 }

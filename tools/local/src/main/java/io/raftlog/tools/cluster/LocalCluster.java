@@ -45,41 +45,50 @@ public final class LocalCluster implements AutoCloseable {
      * @param config configuration keys of all nodes
      * @param locations the locations of the nodes that do not run on the loopback interface, by node id
      * @param secure whether the cluster has {@linkplain LocalCluster#keys keys}, and requires TLS and logins
+     * @param racks the number of racks, which the nodes get in turn; 0 for none
      */
     public record Layout(
             int nodes,
             int firstPort,
             Map<String, String> config,
             Map<Integer, NodeLocation> locations,
-            boolean secure) {
-        public static final Layout DEFAULT = new Layout(3, 9401, Map.of(), Map.of(), false);
+            boolean secure,
+            int racks) {
+        public static final Layout DEFAULT = new Layout(3, 9401, Map.of(), Map.of(), false, 0);
 
         public Layout {
             if (nodes < 1 || nodes > ClusterPlan.MAX_NODES) {
                 throw new IllegalArgumentException(nodes + " nodes: a local cluster has 1 to " + ClusterPlan.MAX_NODES);
+            }
+            if (racks < 0 || racks > ClusterPlan.MAX_NODES) {
+                throw new IllegalArgumentException(racks + " racks: a local cluster has 0 to " + ClusterPlan.MAX_NODES);
             }
             config = Map.copyOf(config);
             locations = Map.copyOf(locations);
         }
 
         public Layout withNodes(int count) {
-            return new Layout(count, firstPort, config, locations, secure);
+            return new Layout(count, firstPort, config, locations, secure, racks);
+        }
+
+        public Layout withRacks(int count) {
+            return new Layout(nodes, firstPort, config, locations, secure, count);
         }
 
         public Layout withFirstPort(int port) {
-            return new Layout(nodes, port, config, locations, secure);
+            return new Layout(nodes, port, config, locations, secure, racks);
         }
 
         public Layout withConfig(Map<String, String> keys) {
-            return new Layout(nodes, firstPort, keys, locations, secure);
+            return new Layout(nodes, firstPort, keys, locations, secure, racks);
         }
 
         public Layout withLocations(Map<Integer, NodeLocation> others) {
-            return new Layout(nodes, firstPort, config, others, secure);
+            return new Layout(nodes, firstPort, config, others, secure, racks);
         }
 
         public Layout withSecure(boolean secured) {
-            return new Layout(nodes, firstPort, config, locations, secured);
+            return new Layout(nodes, firstPort, config, locations, secured, racks);
         }
     }
 
@@ -96,6 +105,7 @@ public final class LocalCluster implements AutoCloseable {
      * @param pid the process id; empty if the node is not running
      * @param raftAddress the address for the other nodes
      * @param httpAddress the address for health checks and metrics
+     * @param rack empty if the node has none
      * @param data the node's data directory
      * @param halted why the node stopped itself, if it did
      */
@@ -106,6 +116,7 @@ public final class LocalCluster implements AutoCloseable {
             NodeAddress address,
             NodeAddress raftAddress,
             NodeAddress httpAddress,
+            String rack,
             Path data,
             Path logFile,
             Optional<HaltNote> halted) {}
@@ -218,7 +229,8 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     public List<NodeReport> nodes() {
-        return directory.state().nodes().stream().map(this::report).toList();
+        ClusterState state = directory.state();
+        return state.nodes().stream().map(node -> report(state, node)).toList();
     }
 
     /**
@@ -230,7 +242,17 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     public NodeReport node(int id) {
-        return report(directory.member(id));
+        return report(directory.state(), directory.member(id));
+    }
+
+    /** The number of racks; 0 if the nodes have none. */
+    public int racks() {
+        return directory.state().racks();
+    }
+
+    /** The rack of a node; empty if it has none. */
+    public String rackOf(int id) {
+        return directory.state().rackOf(id);
     }
 
     /** Whether any node runs. */
@@ -293,9 +315,9 @@ public final class LocalCluster implements AutoCloseable {
      */
     public void start(Duration timeout, Consumer<NodeReady> progress) {
         try (ClusterDirectory.Lock lock = lock()) {
-            List<Integer> stopped = directory.state().nodes().stream()
-                    .filter(node -> report(node).state() == NodeState.STOPPED)
-                    .map(ClusterState.Member::id)
+            List<Integer> stopped = nodes().stream()
+                    .filter(node -> node.state() == NodeState.STOPPED)
+                    .map(NodeReport::id)
                     .toList();
             startNodes(stopped, timeout, progress);
         }
@@ -473,7 +495,7 @@ public final class LocalCluster implements AutoCloseable {
                 .toList();
     }
 
-    private NodeReport report(ClusterState.Member node) {
+    private NodeReport report(ClusterState cluster, ClusterState.Member node) {
         Optional<ProcessIdentity> process = node.process().filter(ProcessIdentity::isAlive);
         NodeState state = process.map(alive -> alive.isPaused() ? NodeState.PAUSED : NodeState.RUNNING)
                 .orElse(NodeState.STOPPED);
@@ -485,6 +507,7 @@ public final class LocalCluster implements AutoCloseable {
                 node.address(),
                 node.raftAddress(),
                 node.httpAddress(),
+                cluster.rackOf(node.id()),
                 directory.data(node.id()),
                 log,
                 halted(node, state));

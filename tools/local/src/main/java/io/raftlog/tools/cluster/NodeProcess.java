@@ -52,6 +52,9 @@ final class NodeProcess {
         // Enable automatic topic creation on a local cluster, because the quick start guides of Kafka's clients rely on
         // it.
         config.setProperty("auto.create.topics.enable", "true");
+        if (cluster.racks() > 0) {
+            config.setProperty("node.rack", cluster.rackOf(node.id()));
+        }
         cluster.config().forEach(config::setProperty);
         node.config().forEach(config::setProperty);
         LocalKeys.in(directory.root()).ifPresent(keys -> {

@@ -24,6 +24,18 @@ class ClusterPlanTest {
     }
 
     @Test
+    void nodesGetTheRacksInTurn() {
+        ClusterState cluster =
+                ClusterPlan.of(LocalCluster.Layout.DEFAULT.withRacks(2).withFirstPort(FIRST_PORT));
+        ClusterState grown = cluster.with(ClusterPlan.nextMember(cluster));
+
+        assertThat(grown.nodes())
+                .extracting(node -> grown.rackOf(node.id()))
+                .containsExactly("rack-1", "rack-2", "rack-1", "rack-2");
+        assertThat(plan(3).rackOf(1)).isEmpty();
+    }
+
+    @Test
     void aPortInUseIsSkipped() throws IOException {
         int free = plan(1).nodes().get(0).port();
         try (ServerSocket taken = new ServerSocket(free, 1, InetAddress.getByName(LocalCluster.HOST))) {

@@ -18,6 +18,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.ListedTransaction;
+import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.RecoverResponse;
 import io.raftlog.protocol.v1.TopicInfo;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Collectors;
 
 /** Translates routing and protocol values to those of the admin API. Contains no other logic. */
 public final class Descriptions {
@@ -38,7 +40,8 @@ public final class Descriptions {
         return id == 0 ? OptionalInt.empty() : OptionalInt.of(id);
     }
 
-    static TopicDescription topic(CachedTopic view, Map<PartitionId, ReplicaStatus> leaders, List<NodeStatus> nodes) {
+    static TopicDescription topic(
+            CachedTopic view, Map<PartitionId, ReplicaStatus> leaders, List<NodeStatus> nodes, CachedCluster cluster) {
         Topic topic = topic(view);
         return new TopicDescription(
                 topic,
@@ -48,7 +51,10 @@ public final class Descriptions {
                             return new TopicDescription.Partition(
                                     partition, Optional.ofNullable(leaders.get(id)), quarantined(id, nodes));
                         })
-                        .toList());
+                        .toList(),
+                cluster.members().values().stream()
+                        .filter(node -> !node.getRack().isEmpty())
+                        .collect(Collectors.toMap(NodeInfo::getNodeId, NodeInfo::getRack)));
     }
 
     private static Map<Integer, String> quarantined(PartitionId partition, List<NodeStatus> nodes) {

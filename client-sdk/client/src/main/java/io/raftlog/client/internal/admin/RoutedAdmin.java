@@ -200,7 +200,8 @@ public final class RoutedAdmin implements Admin {
                             // If two replicas both claim to be the leader, the one with the higher term is the current
                             // leader.
                             (one, other) -> one.leaderEpoch() > other.leaderEpoch() ? one : other));
-            return Descriptions.topic(topic, leaders, nodeStatuses);
+            return Descriptions.topic(
+                    topic, leaders, nodeStatuses, router.metadata().view());
         });
     }
 
@@ -220,11 +221,18 @@ public final class RoutedAdmin implements Admin {
                                         ? ""
                                         : CallFailedException.failureOf(thrown)
                                                 .refusal()
-                                                .message())))
+                                                .message(),
+                                view.member(node.getKey()).getRack(),
+                                view.member(node.getKey()).getVoter())))
                 .toList();
         Stream<ClusterDescription.Node> awaited = view.awaited().entrySet().stream()
                 .map(node -> new ClusterDescription.Node(
-                        node.getKey(), node.getValue(), Optional.empty(), "it has not joined the cluster yet"));
+                        node.getKey(),
+                        node.getValue(),
+                        Optional.empty(),
+                        "it has not joined the cluster yet",
+                        "",
+                        true));
         return Futures.all(futures)
                 .thenApply(nodes -> new ClusterDescription(
                         view.clusterId(),

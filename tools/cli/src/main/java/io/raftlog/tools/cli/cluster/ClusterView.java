@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
@@ -22,6 +23,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
     /**
      * The status of one node.
      *
+     * @param rack left out if the node has none
      * @param state {@code ready}, {@code starting} or {@code unreachable}
      * @param version the node's version; this and all other nullable fields are null if the node did not respond
      * @param maxHeapBytes the maximum heap size
@@ -32,6 +34,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
     record Node(
             int id,
             String address,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String rack,
             String state,
             @Nullable String version,
             @Nullable Long uptimeMs,
@@ -48,6 +51,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
                 return new Node(
                         node.nodeId(),
                         node.address().toString(),
+                        node.rack(),
                         "unreachable",
                         null,
                         null,
@@ -64,6 +68,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
             return new Node(
                     node.nodeId(),
                     node.address().toString(),
+                    node.rack(),
                     HealthView.state(status),
                     status.version(),
                     status.uptime().toMillis(),
@@ -124,12 +129,13 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
         List<String> lines = new ArrayList<>();
         lines.add(clusterId + "   " + Units.plural(nodes.size(), "node") + " · "
                 + (metadataLeader == null ? "no metadata leader" : "metadata led by node " + metadataLeader));
-        Table table =
-                new Table("NODE", "ADDRESS", "STATE", "LEADS", "REPLICAS", "UPTIME", "PID", "HEAP", "JAVA", "VERSION");
+        Table table = new Table(
+                "NODE", "ADDRESS", "RACK", "STATE", "LEADS", "REPLICAS", "UPTIME", "PID", "HEAP", "JAVA", "VERSION");
         for (Node node : nodes) {
             table.row(
                     node.id(),
                     node.address(),
+                    node.rack().isEmpty() ? null : node.rack(),
                     node.state() + (node.reason().isEmpty() ? "" : ": " + node.reason()),
                     node.leaders(),
                     node.replicas(),
@@ -139,7 +145,7 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
                     node.javaVersion(),
                     node.version());
         }
-        lines.addAll(table.lines());
+        lines.addAll(table.omittingIfEmpty("RACK").lines());
         for (Node node : nodes) {
             for (Notice notice : node.notices()) {
                 lines.add(notice.code() + " " + notice.message());

@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
@@ -16,6 +17,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The result of {@code cluster health}.
@@ -26,6 +28,7 @@ import java.util.stream.Collectors;
  * @param warnings findings that may be intended, and do not make the cluster unhealthy
  * @param notes resolved problems that operators should know about
  * @param versions the reachable nodes by version; there is more than one version during an upgrade
+ * @param rackLosses what the loss of each rack would stop; left out if nothing, or if no node has a rack
  */
 public record HealthView(
         boolean healthy,
@@ -36,10 +39,19 @@ public record HealthView(
         List<String> reasons,
         List<String> warnings,
         List<String> notes,
-        SortedMap<String, List<Integer>> versions) {
+        SortedMap<String, List<Integer>> versions,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<RackLoss> rackLosses) {
     private static final int MAX_LISTED = 5;
     /** The time that nodes get to reconnect to a restarted peer before a suspicion is reported. */
     private static final Duration RECONNECT_GRACE = Duration.ofSeconds(4);
+
+    /**
+     * The Raft groups that have no majority without one rack.
+     *
+     * @param rack empty for the nodes without a rack
+     * @param partitions as {@code topic/0}
+     */
+    public record RackLoss(String rack, boolean stopsMetadata, List<String> partitions) {}
 
     public static HealthView of(ClusterDescription cluster, List<Topic> topics) {
         Set<TopicPartition> writable = writable(cluster);
@@ -67,6 +79,7 @@ public record HealthView(
         if (!underReplicated.isEmpty()) {
             reasons.add(underReplicated.size() + " with a replica missing: " + abbreviate(underReplicated));
         }
+        RackCheck racks = new RackCheck(cluster, topics);
         return new HealthView(
                 reasons.isEmpty(),
                 cluster.nodes().size(),
@@ -74,20 +87,22 @@ public record HealthView(
                 leaderless,
                 underReplicated,
                 reasons,
-                notices(cluster, Severity.WARNING),
+                Stream.concat(notices(cluster, Severity.WARNING).stream(), racks.warnings().stream())
+                        .toList(),
                 notices(cluster, Severity.RESOLVED),
                 cluster.nodes().stream()
                         .flatMap(node -> node.status().stream())
                         .collect(Collectors.groupingBy(
                                 NodeStatus::version,
                                 TreeMap::new,
-                                Collectors.mapping(NodeStatus::nodeId, Collectors.toList()))));
+                                Collectors.mapping(NodeStatus::nodeId, Collectors.toList()))),
+                racks.losses());
     }
 
     /** The result for a cluster that cannot be queried. */
     public static HealthView unknown(String reason) {
         return new HealthView(
-                false, 0, 0, List.of(), List.of(), List.of(reason), List.of(), List.of(), new TreeMap<>());
+                false, 0, 0, List.of(), List.of(), List.of(reason), List.of(), List.of(), new TreeMap<>(), List.of());
     }
 
     /** Describes a node's readiness in a word or two. The node's notices have the details. */
@@ -182,7 +197,7 @@ public record HealthView(
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private static String abbreviate(List<String> names) {
+    static String abbreviate(List<String> names) {
         String shown = String.join(", ", names.subList(0, Math.min(MAX_LISTED, names.size())));
         return names.size() > MAX_LISTED ? shown + ", .." : shown;
     }

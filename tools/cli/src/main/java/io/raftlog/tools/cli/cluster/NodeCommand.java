@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.cluster;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeChange;
@@ -37,6 +38,7 @@ public final class NodeCommand {
         /**
          * The command's output with {@code -o json}.
          *
+         * @param rack left out if the node has none
          * @param state the state in the metadata: {@code active}, {@code draining}, {@code drained} or {@code leaving}
          * @param reachable whether the node responds
          * @param version the node's version; null if the node does not respond
@@ -47,6 +49,7 @@ public final class NodeCommand {
         private record NodeView(
                 int id,
                 String address,
+                @JsonInclude(JsonInclude.Include.NON_EMPTY) String rack,
                 String state,
                 boolean reachable,
                 @Nullable String version,
@@ -55,11 +58,15 @@ public final class NodeCommand {
                 int coming,
                 int going) {
             static NodeView of(
-                    PlacementDescription.Member node, PlacementDescription placement, Map<Integer, String> versions) {
+                    PlacementDescription.Member node,
+                    PlacementDescription placement,
+                    Map<Integer, String> versions,
+                    String rack) {
                 boolean drained = node.state() == PlacementDescription.State.DRAINING && node.replicas() == 0;
                 return new NodeView(
                         node.nodeId(),
                         node.address().toString(),
+                        rack,
                         drained ? "drained" : node.state().name().toLowerCase(Locale.ROOT),
                         versions.containsKey(node.nodeId()),
                         versions.get(node.nodeId()),
@@ -78,29 +85,36 @@ public final class NodeCommand {
         @Override
         protected ExitCode run() throws Exception {
             PlacementDescription placement = await(admin().placement().describe());
-            Map<Integer, String> versions = ClusterCommand.describeCluster(this).nodes().stream()
+            List<ClusterDescription.Node> described =
+                    ClusterCommand.describeCluster(this).nodes();
+            Map<Integer, String> racks = described.stream()
+                    .collect(Collectors.toMap(ClusterDescription.Node::nodeId, ClusterDescription.Node::rack));
+            Map<Integer, String> versions = described.stream()
                     .flatMap(node -> node.status().stream())
                     .collect(Collectors.toMap(NodeStatus::nodeId, NodeStatus::version));
             output().print(
                             placement.nodes().stream()
-                                    .map(node -> NodeView.of(node, placement, versions))
+                                    .map(node -> NodeView.of(
+                                            node, placement, versions, racks.getOrDefault(node.nodeId(), "")))
                                     .toList(),
                             ListNodes::lines);
             return ExitCode.OK;
         }
 
         private static List<String> lines(List<NodeView> nodes) {
-            Table table = new Table("NODE", "ADDRESS", "STATE", "REPLICAS", "LEADS", "COMING", "GOING", "VERSION");
+            Table table =
+                    new Table("NODE", "ADDRESS", "RACK", "STATE", "REPLICAS", "LEADS", "COMING", "GOING", "VERSION");
             nodes.forEach(node -> table.row(
                     node.id(),
                     node.address(),
+                    node.rack().isEmpty() ? null : node.rack(),
                     node.reachable() ? node.state() : node.state() + ", unreachable",
                     node.replicas(),
                     node.leads(),
                     node.coming(),
                     node.going(),
                     node.version()));
-            return table.lines();
+            return table.omittingIfEmpty("RACK").lines();
         }
     }
 
@@ -202,17 +216,18 @@ public final class NodeCommand {
                             .max()
                             .orElse(0)
                     + 1;
-            JoinView join = new JoinView(
-                    next,
-                    List.of(
-                            "cluster.id=" + cluster.clusterId(),
-                            "node.id=" + next,
-                            "data.dir=<an empty directory>",
-                            "listen=<host:port for clients>",
-                            "raft.listen=<host:port for nodes>",
-                            "cluster.nodes=<as the other nodes have it>",
-                            "security.file=<the file that the other nodes have; without one: security=off>"));
-            output().print(join, Add::lines);
+            List<String> settings = new ArrayList<>(List.of(
+                    "cluster.id=" + cluster.clusterId(),
+                    "node.id=" + next,
+                    "data.dir=<an empty directory>",
+                    "listen=<host:port for clients>",
+                    "raft.listen=<host:port for nodes>",
+                    "cluster.nodes=<as the other nodes have it>",
+                    "security.file=<the file that the other nodes have; without one: security=off>"));
+            if (cluster.nodes().stream().anyMatch(node -> !node.rack().isEmpty())) {
+                settings.add("node.rack=<its rack>");
+            }
+            output().print(new JoinView(next, settings), Add::lines);
             return ExitCode.OK;
         }
 

@@ -106,6 +106,7 @@ final class ClusterCheck {
                 reasons,
                 List.of(),
                 List.of(),
-                new TreeMap<>());
+                new TreeMap<>(),
+                List.of());
     }
 }

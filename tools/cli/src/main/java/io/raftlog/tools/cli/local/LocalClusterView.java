@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.local;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftlog.broker.halt.HaltNote;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.util.List;
@@ -27,6 +28,7 @@ record LocalClusterView(
      *
      * @param state {@code running}, {@code paused} or {@code stopped}
      * @param pid the process id; null if the node is not running
+     * @param rack left out if the node has none
      * @param stoppedItself why the node stopped itself, if it did
      * @param hint what the operator should do about {@code stoppedItself}
      */
@@ -35,6 +37,7 @@ record LocalClusterView(
             String state,
             @Nullable Long pid,
             String address,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String rack,
             String log,
             @Nullable String stoppedItself,
             @Nullable String hint) {
@@ -44,6 +47,7 @@ record LocalClusterView(
                     report.state().name().toLowerCase(Locale.ROOT),
                     report.pid().orElse(null),
                     report.address().toString(),
+                    report.rack(),
                     report.logFile().toString(),
                     report.halted().map(HaltNote::message).orElse(null),
                     report.halted().map(HaltNote::hint).orElse(null));

@@ -61,15 +61,16 @@ public final class LocalCommand {
             List<String> lines = new ArrayList<>();
             lines.add(view.clusterId() + "   " + view.state() + (view.kafkaConfigFile() == null ? "" : ", secured")
                     + "   " + view.directory());
-            Table table = new Table("NODE", "STATE", "PID", "ADDRESS", "LOG");
+            Table table = new Table("NODE", "STATE", "PID", "ADDRESS", "RACK", "LOG");
             view.nodes()
                     .forEach(node -> table.row(
                             node.id(),
                             node.state(),
                             node.pid() == null ? "-" : node.pid(),
                             node.address(),
+                            node.rack().isEmpty() ? null : node.rack(),
                             node.log()));
-            lines.addAll(table.lines());
+            lines.addAll(table.omittingIfEmpty("RACK").lines());
             for (LocalClusterView.Node node : view.nodes()) {
                 if (node.stoppedItself() != null) {
                     lines.add(node.stoppedItself());

@@ -28,6 +28,14 @@ final class LocalStart extends LocalSubcommand {
     @Nullable
     Integer nodes;
 
+    @Option(
+            names = "--racks",
+            paramLabel = "N",
+            description = "Racks of a new cluster, named rack-1 and so on. The nodes get them in turn, also those that"
+                    + " are added later. Default: none.")
+    @Nullable
+    Integer racks;
+
     @Option(names = "--fresh", description = "Stop and delete the existing cluster first.")
     boolean fresh;
 
@@ -119,6 +127,12 @@ final class LocalStart extends LocalSubcommand {
                             + cluster.addresses().size() + " nodes, not " + nodes,
                     "leave --nodes out, or replace the cluster with --fresh, or use another directory with --data DIR");
         }
+        if (racks != null && racks != cluster.racks()) {
+            throw CommandFailure.usage(
+                    "the cluster in " + shownDirectory() + " has " + Units.plural(cluster.racks(), "rack") + ", not "
+                            + racks,
+                    "leave --racks out, or replace the cluster with --fresh, or use another directory with --data DIR");
+        }
         if (secure && cluster.keys().isEmpty()) {
             throw CommandFailure.usage(
                     "the cluster in " + shownDirectory() + " was created without --secure",
@@ -140,6 +154,7 @@ final class LocalStart extends LocalSubcommand {
                     dataDirectory(),
                     LocalCluster.Layout.DEFAULT
                             .withNodes(count)
+                            .withRacks(racks == null ? 0 : racks)
                             .withFirstPort(firstPort == null ? LocalCluster.Layout.DEFAULT.firstPort() : firstPort)
                             .withConfig(config)
                             .withSecure(secure));

@@ -76,6 +76,13 @@ public final class SetupCommand extends Subcommand {
     String host;
 
     @Option(
+            names = "--rack",
+            paramLabel = "NAME",
+            description = "The rack, zone or data centre of this machine. Replicas are spread over the racks.")
+    @Nullable
+    String rack;
+
+    @Option(
             names = "--config",
             paramLabel = "FILE",
             description = "The file to write. Default: /etc/raftlog/node.properties.")
@@ -127,6 +134,9 @@ public final class SetupCommand extends Subcommand {
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("cluster.id", clusterId);
         settings.put("node.id", Integer.toString(nodeId));
+        if (rack != null) {
+            settings.put("node.rack", rack);
+        }
         settings.put("data.dir", stdio().directory().resolve(data).toString());
         settings.put(
                 "cluster.nodes",

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread.
  */
 public final class Table {
+    private static final String NO_VALUE = "-";
+
     private final List<String> headings;
     private final List<List<String>> rows = new ArrayList<>();
 
@@ -26,10 +28,27 @@ public final class Table {
         }
         List<String> row = new ArrayList<>();
         for (Object cell : cells) {
-            row.add(cell == null ? "-" : Names.escaped(cell.toString()));
+            row.add(cell == null ? NO_VALUE : Names.escaped(cell.toString()));
         }
         rows.add(row);
         return this;
+    }
+
+    /** Returns this table without the column, if no row has a value in it. */
+    public Table omittingIfEmpty(String heading) {
+        int column = headings.indexOf(heading);
+        if (rows.stream().map(row -> row.get(column)).anyMatch(cell -> !cell.equals(NO_VALUE))) {
+            return this;
+        }
+        Table narrower = new Table(without(headings, column).toArray(String[]::new));
+        rows.forEach(row -> narrower.rows.add(without(row, column)));
+        return narrower;
+    }
+
+    private static List<String> without(List<String> row, int column) {
+        List<String> cells = new ArrayList<>(row);
+        cells.remove(column);
+        return cells;
     }
 
     /** The headings, then the rows. */

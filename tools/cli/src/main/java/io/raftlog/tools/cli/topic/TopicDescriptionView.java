@@ -1,11 +1,13 @@
 package io.raftlog.tools.cli.topic;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.ReplicaStatus.Follower;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicDescription;
+import io.raftlog.model.Racks;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.output.Table;
 import java.time.Duration;
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param sizeBytes the total size of one replica of each partition; null if a leader did not respond
  * @param acknowledgedOn the number of replicas that have a record on disk before it is acknowledged
  * @param futureRecords for each partition that has records with a future timestamp, the first such record
+ * @param racks the rack of each node that has one; left out if none has
  */
 record TopicDescriptionView(
         @JsonUnwrapped @JsonIgnoreProperties("partitions") Topic topic,
@@ -32,7 +35,8 @@ record TopicDescriptionView(
         @Nullable Long records,
         @Nullable Long sizeBytes,
         List<Partition> partitions,
-        List<FutureRecord> futureRecords) {
+        List<FutureRecord> futureRecords,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<Integer, String> racks) {
     /** A follower is reported as lagging if it has had no contact with the leader for longer than this. */
     private static final Duration MAX_SILENCE = Duration.ofSeconds(4);
 
@@ -82,7 +86,8 @@ record TopicDescriptionView(
                 description.partitions().stream()
                         .map(TopicDescriptionView::partition)
                         .toList(),
-                futureRecords);
+                futureRecords,
+                new TreeMap<>(description.racks()));
     }
 
     private static Partition partition(TopicDescription.Partition described) {
@@ -142,7 +147,7 @@ record TopicDescriptionView(
         if (keepsByAge()) {
             futureRecords.forEach(record -> lines.addAll(record.lines(topic.name())));
         }
-        Table table = new Table("PARTITION", "LEADER", "REPLICAS", "FIRST", "NEXT", "SIZE", "STATE");
+        Table table = new Table("PARTITION", "LEADER", "REPLICAS", "RACKS", "FIRST", "NEXT", "SIZE", "STATE");
         for (Partition partition : partitions) {
             table.row(
                     partition.layout().partition(),
@@ -150,12 +155,17 @@ record TopicDescriptionView(
                             ? partition.layout().leader().getAsInt()
                             : null,
                     replicas(partition),
+                    racks.isEmpty()
+                            ? null
+                            : racksOf(partition).stream()
+                                    .map(rack -> rack.isEmpty() ? "-" : rack)
+                                    .collect(Collectors.joining(",")),
                     partition.firstOffset(),
                     partition.nextOffset(),
                     partition.sizeBytes() == null ? "-" : Units.bytes(partition.sizeBytes()),
                     partition.state());
         }
-        lines.addAll(table.lines());
+        lines.addAll(table.omittingIfEmpty("RACKS").lines());
         return lines;
     }
 
@@ -166,7 +176,26 @@ record TopicDescriptionView(
 
     private String survives() {
         int lost = topic.replicationFactor() - acknowledgedOn;
-        return lost == 0 ? "no node lost" : Units.plural(lost, "node") + " lost";
+        return lost == 0 ? "no node lost" : Units.plural(lost, "node") + " lost" + survivesRacks();
+    }
+
+    private String survivesRacks() {
+        if (racks.isEmpty()) {
+            return "";
+        }
+        List<String> needed = partitions.stream()
+                .flatMap(partition -> Racks.indispensable(racksOf(partition)).stream())
+                .distinct()
+                .sorted()
+                .map(Racks::describe)
+                .toList();
+        return needed.isEmpty() ? " · 1 rack lost" : " · not the loss of " + String.join(" or ", needed);
+    }
+
+    private List<String> racksOf(Partition partition) {
+        return partition.layout().replicas().stream()
+                .map(node -> racks.getOrDefault(node, ""))
+                .toList();
     }
 
     private boolean keepsByAge() {

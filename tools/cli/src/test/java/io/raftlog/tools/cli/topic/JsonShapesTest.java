@@ -94,8 +94,11 @@ class JsonShapesTest {
                                     1 << 30,
                                     "17.0.15",
                                     40)),
-                            ""),
-                    new ClusterDescription.Node(3, new NodeAddress("127.0.0.1", 9403), Optional.empty(), "refused")));
+                            "",
+                            "",
+                            true),
+                    new ClusterDescription.Node(
+                            3, new NodeAddress("127.0.0.1", 9403), Optional.empty(), "refused", "", true)));
 
     @Test
     void aReplicaMoveNamesItsPartitionAndItsState() {
@@ -155,6 +158,20 @@ class JsonShapesTest {
     }
 
     @Test
+    void aTopicInRacksSaysWhetherItSurvivesTheLossOfOne() {
+        var spread = new TopicDescription(TOPIC, described().partitions(), Map.of(1, "a", 2, "b", 3, "c"));
+        var crowded = new TopicDescription(TOPIC, described().partitions(), Map.of(1, "a", 2, "a"));
+
+        assertThat(TopicDescriptionView.of(spread, List.of()).lines())
+                .contains("survives       1 node lost · 1 rack lost");
+        assertThat(TopicDescriptionView.of(crowded, List.of()).lines())
+                .contains(
+                        "survives       1 node lost · not the loss of rack a",
+                        "PARTITION  LEADER  REPLICAS  RACKS  FIRST  NEXT  SIZE   STATE",
+                        "1          -       3,2,1     -,a,a  -      -     -      no leader");
+    }
+
+    @Test
     void aFutureTimestampIsShownWithAHint() {
         Topic topic = new Topic(
                 "orders",
@@ -166,7 +183,7 @@ class JsonShapesTest {
                 Optional.empty());
         FutureRecord future = new FutureRecord(2, 17, "2100-01-01T00:00:00Z");
 
-        assertThat(TopicDescriptionView.of(new TopicDescription(topic, List.of()), List.of(future))
+        assertThat(TopicDescriptionView.of(new TopicDescription(topic, List.of(), Map.of()), List.of(future))
                         .lines())
                 .anyMatch(line -> line.contains("partition 2, offset 17 is dated 2100-01-01T00:00:00Z"))
                 .anyMatch(line -> line.contains("raftlog topic trim orders --partition 2 --before 18"));
@@ -195,14 +212,14 @@ class JsonShapesTest {
                 Map.of("retention.ms", "6"),
                 Optional.empty());
 
-        assertThat(TopicDescriptionView.of(new TopicDescription(topic, List.of()), List.of())
+        assertThat(TopicDescriptionView.of(new TopicDescription(topic, List.of(), Map.of()), List.of())
                         .lines())
                 .contains("configs        flush.ms=5 (without effect) · retention.ms=6");
     }
 
     private static String keeps(Map<String, String> effective) {
         Topic topic = new Topic("orders", ID, 3, List.of(), Map.of(), effective, Optional.empty());
-        return TopicDescriptionView.of(new TopicDescription(topic, List.of()), List.of())
+        return TopicDescriptionView.of(new TopicDescription(topic, List.of(), Map.of()), List.of())
                 .lines()
                 .get(3);
     }
@@ -318,7 +335,8 @@ class JsonShapesTest {
         var one = new ClusterDescription(
                 "c1",
                 OptionalInt.of(2),
-                List.of(new ClusterDescription.Node(2, new NodeAddress("127.0.0.1", 9402), Optional.of(node), "")));
+                List.of(new ClusterDescription.Node(
+                        2, new NodeAddress("127.0.0.1", 9402), Optional.of(node), "", "", true)));
         Topic topic = new Topic(
                 "orders",
                 ID,
@@ -335,7 +353,8 @@ class JsonShapesTest {
                                         List.of(new TopicDescription.Partition(
                                                 topic.partitions().get(0),
                                                 Optional.of(LEADER),
-                                                Map.of(3, "its log is short")))),
+                                                Map.of(3, "its log is short"))),
+                                        Map.of()),
                                 List.of())
                         .partitions()
                         .get(0)
@@ -365,7 +384,8 @@ class JsonShapesTest {
         ClusterDescription one = new ClusterDescription(
                 "c1",
                 OptionalInt.of(2),
-                List.of(new ClusterDescription.Node(2, new NodeAddress("127.0.0.1", 9402), Optional.of(status), "")));
+                List.of(new ClusterDescription.Node(
+                        2, new NodeAddress("127.0.0.1", 9402), Optional.of(status), "", "", true)));
 
         assertThat(HealthView.of(one, List.of()))
                 .isEqualTo(new HealthView(
@@ -377,7 +397,8 @@ class JsonShapesTest {
                         List.of(),
                         List.of("no route"),
                         List.of(),
-                        new TreeMap<>(Map.of("0.1.0", List.of(2)))));
+                        new TreeMap<>(Map.of("0.1.0", List.of(2))),
+                        List.of()));
     }
 
     @Test
@@ -404,6 +425,7 @@ class JsonShapesTest {
                 TOPIC,
                 List.of(
                         new TopicDescription.Partition(TOPIC.partitions().get(0), Optional.of(LEADER), Map.of()),
-                        new TopicDescription.Partition(TOPIC.partitions().get(1), Optional.empty(), Map.of())));
+                        new TopicDescription.Partition(TOPIC.partitions().get(1), Optional.empty(), Map.of())),
+                Map.of());
     }
 }

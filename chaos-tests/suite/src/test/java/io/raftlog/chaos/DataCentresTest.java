@@ -1,0 +1,114 @@
+package io.raftlog.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.client.Producer;
+import io.raftlog.client.ProducerRecord;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Serdes;
+import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.admin.ReplicaStatus;
+import io.raftlog.fault.IsolatedRack;
+import io.raftlog.fault.Testbed;
+import io.raftlog.tier.LongRunning;
+import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.proxy.LinkCondition;
+import io.raftlog.tools.proxy.LinkState;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests five node processes in three racks, with a round trip of 20 ms between the racks. Clients have no delay. */
+@LongRunning("five nodes, about a minute")
+class DataCentresTest {
+    private static final Duration ROUND_TRIP = Duration.ofMillis(20);
+    private static final Duration DEADLINE = Duration.ofSeconds(90);
+    private static final String TOPIC = "orders";
+    private static final int WRITES = 200;
+
+    @TempDir
+    private Path folder;
+
+    private long nextOffset;
+
+    @Test
+    void aWriteTakesOneRoundTripAndThePreferredRackMayFail() throws Exception {
+        LocalCluster cluster = LocalCluster.create(
+                folder.resolve("cluster"),
+                LocalCluster.Layout.DEFAULT.withNodes(5).withRacks(3).withFirstPort(23_301));
+        try (Testbed testbed = Testbed.of(cluster, 1)) {
+            separateRacks(testbed);
+            cluster.start();
+            try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig());
+                    Producer<String, String> producer =
+                            client.producer(Serdes.string(), Serdes.string()).build()) {
+                client.admin()
+                        .createTopic(NewTopic.of(TOPIC)
+                                .withPartitions(1)
+                                .withConfigs(Map.of("leader.racks", "rack-1,rack-2")))
+                        .join();
+                awaitLeaderIn("rack-1", client, testbed);
+                assertThat(roundTripsOfAWrite(producer)).isEqualTo(1);
+
+                new IsolatedRack("rack-1", Set.of(1, 4), LinkState.DROPPED).inject(testbed);
+                write(producer);
+                awaitLeaderIn("rack-2", client, testbed);
+                assertThat(roundTripsOfAWrite(producer)).isEqualTo(1);
+
+                separateRacks(testbed);
+                awaitLeaderIn("rack-1", client, testbed);
+                write(producer);
+            }
+        } finally {
+            cluster.destroy();
+        }
+    }
+
+    private static void separateRacks(Testbed testbed) {
+        testbed.network()
+                .set(
+                        testbed.nodes().stream()
+                                .flatMap(node -> testbed.linksOf(node).stream())
+                                .filter(link -> !testbed.rackOf(link.from()).equals(testbed.rackOf(link.to())))
+                                .toList(),
+                        LinkCondition.slow(ROUND_TRIP.dividedBy(2), Duration.ZERO));
+    }
+
+    private static void awaitLeaderIn(String rack, RaftlogClient client, Testbed testbed) {
+        await().atMost(DEADLINE)
+                .ignoreExceptions()
+                .until(() -> client.admin()
+                        .describeTopic(TOPIC)
+                        .join()
+                        .partitions()
+                        .get(0)
+                        .leaderStatus()
+                        .filter(ReplicaStatus::writable)
+                        .filter(leader ->
+                                testbed.rackOf(leader.leaderId().orElseThrow()).equals(rack))
+                        .isPresent());
+    }
+
+    /** Counts the whole round trips in the fastest of many writes, which the load of the machine hardly affects. */
+    private long roundTripsOfAWrite(Producer<String, String> producer) throws Exception {
+        long fastest = Long.MAX_VALUE;
+        for (int i = 0; i < WRITES; i++) {
+            long start = System.nanoTime();
+            write(producer);
+            fastest = Math.min(fastest, System.nanoTime() - start);
+        }
+        return fastest / ROUND_TRIP.toNanos();
+    }
+
+    /** A lost or duplicated record would shift the offsets. */
+    private void write(Producer<String, String> producer) throws Exception {
+        var written = producer.send(ProducerRecord.of(TOPIC, "x")).get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
+
+        assertThat(written.offset()).isEqualTo(nextOffset++);
+    }
+}
