@@ -19,6 +19,8 @@ import io.raftlog.broker.api.NodeStatusHandler;
 import io.raftlog.broker.api.PendingAppends;
 import io.raftlog.broker.api.ProduceHandler;
 import io.raftlog.broker.api.ProduceRound;
+import io.raftlog.broker.api.ReadLeases;
+import io.raftlog.broker.api.ReadReplicaSelector;
 import io.raftlog.broker.api.RecoveryHandler;
 import io.raftlog.broker.api.ReplicaHandler;
 import io.raftlog.broker.api.Routing;
@@ -310,8 +312,20 @@ record Serving(
                 producerIds,
                 node.clock(),
                 node.meter());
+        PeerPort peers = consensus.host().peers().port();
+        var readLeases = new ReadLeases(config.nodeId(), routing, shared.leaders(), shared.gate(), System::nanoTime);
+        node.resources().add(readLeases.serve(peers, threads.requests()));
         var fetch = new FetchHandler(
                 routing,
+                new ReadReplicaSelector(
+                        config.nodeId(),
+                        routing,
+                        consensus.liveness()::suspects,
+                        ReadReplicaSelector.Link.over(peers),
+                        threads.timer(),
+                        threads.requests(),
+                        System::nanoTime),
+                readLeases,
                 node.budgets().responses(),
                 limits.fetchBytes(),
                 threads.timer(),

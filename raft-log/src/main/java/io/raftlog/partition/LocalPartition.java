@@ -3,6 +3,7 @@ package io.raftlog.partition;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.Refusal;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +40,12 @@ public interface LocalPartition {
     default CompletableFuture<Void> readable(long offset) {
         return readable(offset, Isolation.READ_UNCOMMITTED);
     }
+
+    FetchResult fetchAsFollower(long offset, int maxBytes, Isolation isolation);
+
+    CompletableFuture<Void> readableAsFollower(long offset, Isolation isolation);
+
+    void announceCommits(Duration duration);
 
     CompletableFuture<Void> leadershipChange();
 

@@ -2,7 +2,9 @@ package io.raftlog.partition;
 
 import io.raftlog.common.Futures;
 import io.raftlog.log.CommittedBatches;
+import io.raftlog.log.LogClosedException;
 import io.raftlog.log.LogSettings;
+import io.raftlog.log.OffsetDeletedException;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.PinnedLog;
 import io.raftlog.log.disk.Disk;
@@ -24,6 +26,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -35,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * This node's replica of a partition, as the request handlers use it. Appends and reads are served by the leader; a
- * follower refuses them with NOT_LEADER.
+ * follower refuses them with NOT_LEADER, except in {@link #fetchAsFollower}.
  *
  * <p>Thread-safe. No method blocks for longer than a read from disk.
  */
@@ -247,15 +250,51 @@ public final class PartitionReplica implements LocalPartition {
             return new FetchResult.Refused(refusal, highWatermark, logStart);
         }
         try {
-            CommittedBatches found = maxBytes == 0
-                    ? CommittedBatches.NONE
-                    : isolation == Isolation.READ_COMMITTED
-                            ? machine.log().findCommitted(offset, lastStableOffset, maxBytes)
-                            : new CommittedBatches(machine.log().find(offset, readableEnd(), maxBytes), List.of());
+            CommittedBatches found = find(machine.log(), offset, maxBytes, isolation, lastStableOffset, readableEnd());
             return new FetchResult.Fetched(highWatermark, logStart, found.batches(), lastStableOffset, found.aborted());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /**
+     * Like {@link #fetch}, but reads the records that this replica knows to be committed, whatever its role (KIP-392).
+     * They may be stale without limit. An offset that the replica cannot serve is refused with NOT_LEADER, because
+     * OFFSET_OUT_OF_RANGE can make a consumer reset its position.
+     */
+    @Override
+    public FetchResult fetchAsFollower(long offset, int maxBytes, Isolation isolation) {
+        // Take the offsets and the records from the same files, because a seed may replace them at any time.
+        OpenFiles files = machine.openFiles();
+        long lastStableOffset = files.applied().lastStableOffset();
+        long highWatermark = files.applied().nextOffset();
+        long logStart = files.applied().logStartOffset();
+        if (offset < logStart || offset > highWatermark) {
+            return new FetchResult.Refused(notLeader(), highWatermark, logStart);
+        }
+        try {
+            // A follower may apply an entry before it has written it. The log may then still hold the uncommitted
+            // batches of an earlier leader at these offsets, or lack an abort marker.
+            CommittedBatches found = files.writes().hasUnwrittenBelow(highWatermark)
+                    ? CommittedBatches.NONE
+                    : find(files.log(), offset, maxBytes, isolation, lastStableOffset, highWatermark);
+            return new FetchResult.Fetched(highWatermark, logStart, found.batches(), lastStableOffset, found.aborted());
+        } catch (LogClosedException | OffsetDeletedException gone) {
+            return new FetchResult.Refused(notLeader(), highWatermark, logStart);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static CommittedBatches find(
+            PartitionLog log, long offset, int maxBytes, Isolation isolation, long lastStableOffset, long endOffset)
+            throws IOException {
+        if (maxBytes == 0) {
+            return CommittedBatches.NONE;
+        }
+        return isolation == Isolation.READ_COMMITTED
+                ? log.findCommitted(offset, lastStableOffset, maxBytes)
+                : new CommittedBatches(log.find(offset, endOffset, maxBytes), List.of());
     }
 
     /**
@@ -272,13 +311,28 @@ public final class PartitionReplica implements LocalPartition {
      */
     @Override
     public CompletableFuture<Void> readable(long offset, Isolation isolation) {
-        HighWatermark end =
-                isolation == Isolation.READ_COMMITTED ? machine.lastStableOffset() : machine.highWatermark();
-        CompletableFuture<Void> above = end.above(offset);
+        CompletableFuture<Void> above = readableAsFollower(offset, isolation);
         if (machine.leaderTerm() == 0) {
             above.complete(null);
         }
         return above;
+    }
+
+    /** Like {@link #readable}, but waits on a follower too. A change of the leader ends the wait. */
+    @Override
+    public CompletableFuture<Void> readableAsFollower(long offset, Isolation isolation) {
+        HighWatermark end =
+                isolation == Isolation.READ_COMMITTED ? machine.lastStableOffset() : machine.highWatermark();
+        return end.above(offset);
+    }
+
+    /**
+     * Makes this leader tell its followers of each commit at once, for the given time from now. Otherwise they learn of
+     * a commit with the next entry or heartbeat, and their readers get the last record that much later.
+     */
+    @Override
+    public void announceCommits(Duration duration) {
+        machine.announceCommits(duration);
     }
 
     /**

@@ -19,6 +19,7 @@ import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -65,6 +66,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
      */
     private volatile long obsoleteBelow;
 
+    /** The {@link System#nanoTime} until which a leader announces each commit. */
+    private volatile long announceUntilNanos = System.nanoTime();
+
     private volatile @Nullable RaftGroupHandle group;
     private volatile Runnable leading = () -> {};
 
@@ -91,6 +95,24 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     PartitionLog log() {
         return files.log();
+    }
+
+    /** The current files. A seed replaces and closes them, so callers must not keep the result. */
+    OpenFiles openFiles() {
+        return files;
+    }
+
+    /** See {@link PartitionReplica#announceCommits}. */
+    void announceCommits(Duration duration) {
+        boolean begins = !isAnnouncing();
+        announceUntilNanos = System.nanoTime() + duration.toNanos();
+        if (begins) {
+            applied().position().ifPresent(position -> group().announceCommit(position.index()));
+        }
+    }
+
+    private boolean isAnnouncing() {
+        return announceUntilNanos - System.nanoTime() > 0;
     }
 
     HighWatermark highWatermark() {
@@ -261,6 +283,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         }
         if (decoded instanceof Barrier) {
             terms.continueAfterBarrier(decoded.term());
+        }
+        if (isAnnouncing()) {
+            group().announceCommit(position.index());
         }
         return NO_REPLY;
     }

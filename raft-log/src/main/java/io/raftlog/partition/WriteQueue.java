@@ -32,7 +32,11 @@ final class WriteQueue {
     private static final int MAX_WRITE_BYTES = 4 << 20;
 
     /** An entry to be written or, if {@code command} is null, a truncation of the Raft log at {@code index}. */
-    private record Pending(long index, @Nullable AppendBatches command, List<ByteBuffer> data) {}
+    private record Pending(long index, @Nullable AppendBatches command, List<ByteBuffer> data) {
+        long baseOffset() {
+            return command == null ? Long.MAX_VALUE : command.baseOffset();
+        }
+    }
 
     private final PartitionLog log;
     private final ArrayDeque<Pending> queue = new ArrayDeque<>();
@@ -45,6 +49,8 @@ final class WriteQueue {
      * entry.
      */
     private long taken = -1;
+    /** The lowest base offset of the entries that are dequeued but not written yet; the maximum if there are none. */
+    private long writingFrom = Long.MAX_VALUE;
     /**
      * Whether the next entry may overwrite the tail of the log, which is allowed only after opening and after a
      * truncation. Used only by the writer thread.
@@ -77,6 +83,14 @@ final class WriteQueue {
         queue.add(new Pending(index, command, data));
         endOffset = command.nextOffset();
         lastIndex = index;
+    }
+
+    /**
+     * Whether an entry that begins below this offset is not written yet. Until it is, the log may hold the batches that
+     * it replaces.
+     */
+    synchronized boolean hasUnwrittenBelow(long offset) {
+        return writingFrom < offset || queue.stream().anyMatch(pending -> pending.baseOffset() < offset);
     }
 
     synchronized void truncate(long index) {
@@ -122,6 +136,9 @@ final class WriteQueue {
         if (!group.isEmpty()) {
             append(group);
         }
+        synchronized (this) {
+            writingFrom = Long.MAX_VALUE;
+        }
         log.flush();
         return onDisk();
     }
@@ -141,6 +158,7 @@ final class WriteQueue {
             }
             entryTaken |= !truncation;
             taken = truncation ? Math.min(taken, next.index() - 1) : next.index();
+            writingFrom = Math.min(writingFrom, next.baseOffset());
             result.add(queue.remove());
         }
         return result;

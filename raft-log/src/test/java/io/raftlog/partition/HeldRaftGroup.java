@@ -16,6 +16,7 @@ final class HeldRaftGroup implements RaftGroupHandle {
 
     final Deque<Held> held = new ConcurrentLinkedDeque<>();
     final List<PartitionLogCommand> committed = new ArrayList<>();
+    final List<Long> announced = new ArrayList<>();
     /** The result that {@link #readBarrier} returns. */
     CompletableFuture<Void> confirmed = CompletableFuture.completedFuture(null);
 
@@ -42,7 +43,9 @@ final class HeldRaftGroup implements RaftGroupHandle {
     }
 
     @Override
-    public void announceCommit(long index) {}
+    public void announceCommit(long index) {
+        announced.add(index);
+    }
 
     @Override
     public RaftGroupStatus status() {

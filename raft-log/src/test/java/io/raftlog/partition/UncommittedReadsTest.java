@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.BatchRules;
 import io.raftlog.record.CompressionCodec;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.zip.CRC32C;
@@ -23,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that records on the leader's disk are not readable until they are committed, because a new leader may truncate
+ * Tests that records on a replica's disk are not readable until they are committed, because a new leader may truncate
  * them.
  */
 class UncommittedReadsTest {
@@ -67,6 +69,72 @@ class UncommittedReadsTest {
         commit(written, 1);
         assertThat(read()).containsExactly("0=a", "1=b");
         assertThat(readable).isDone();
+    }
+
+    @Test
+    void aFollowerServesOnlyCommittedRecords() {
+        commit(write("a"), 0);
+        HeldRaftGroup.Held written = write("b");
+        machine.leaderLost();
+        var readable = replica.readableAsFollower(1, Isolation.READ_UNCOMMITTED);
+
+        assertThat(readAsFollower()).containsExactly("0=a");
+        assertThat(readable).isNotDone();
+        commit(written, 1);
+        assertThat(readAsFollower()).containsExactly("0=a", "1=b");
+        assertThat(readable).isDone();
+    }
+
+    @Test
+    void aFollowerNeverServesARecordThatItHasYetToOverwrite() {
+        commit(write("a"), 0);
+        write("x");
+        machine.leaderLost();
+        group.held.clear();
+        machine.leaderReady(TERM + 1);
+        replica.append(Batches.of("b"));
+        HeldRaftGroup.Held replacement = group.held.element();
+        machine.leaderLost();
+        var position = new EntryPosition(TERM + 1, 1);
+
+        machine.truncate(1);
+        machine.write(position, PartitionLogCommandCodec.encode(replacement.command(), 1), replacement.data());
+        machine.apply(position, PartitionLogCommandCodec.encode(replacement.command(), 1));
+
+        assertThat(readAsFollower()).as("read before it is overwritten").doesNotContain("1=x");
+        machine.flush(1);
+        assertThat(readAsFollower()).containsExactly("0=a", "1=b");
+    }
+
+    @Test
+    void aFollowerNeverSaysThatAnOffsetIsOutOfRange() {
+        commit(write("a"), 0);
+        replica.advanceLogStart(1);
+        commit(group.held.element(), 1);
+        machine.leaderLost();
+
+        for (long offset : new long[] {0, 2}) {
+            var refused = (FetchResult.Refused) replica.fetchAsFollower(offset, 1_000, Isolation.READ_COMMITTED);
+            assertThat(refused.refusal().code()).isEqualTo(ErrorCode.NOT_LEADER);
+        }
+    }
+
+    @Test
+    void commitsAreAnnouncedOnlyOnRequest() {
+        commit(write("a"), 0);
+        assertThat(group.announced).isEmpty();
+
+        replica.announceCommits(Duration.ofHours(1));
+        commit(write("b"), 1);
+        replica.announceCommits(Duration.ZERO);
+        commit(write("c"), 2);
+
+        assertThat(group.announced).containsExactly(0L, 1L);
+    }
+
+    private List<String> readAsFollower() {
+        var fetched = (FetchResult.Fetched) replica.fetchAsFollower(0, 1 << 20, Isolation.READ_UNCOMMITTED);
+        return Batches.read(fetched.batches());
     }
 
     @Test

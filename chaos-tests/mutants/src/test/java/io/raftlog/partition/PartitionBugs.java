@@ -1,5 +1,7 @@
 package io.raftlog.partition;
 
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.RaftGroupHandle;
 import java.io.IOException;
@@ -31,6 +33,11 @@ public final class PartitionBugs {
     /** Serves records that are written but not committed. */
     public static long writtenEnd(HighWatermark highWatermark, PartitionReplica replica) {
         return ((PartitionStateMachine) replica.machine()).log().endOffset();
+    }
+
+    /** Makes a follower say that an offset is out of range. */
+    public static Refusal outOfRange(PartitionReplica replica) {
+        return Refusal.of(ErrorCode.OFFSET_OUT_OF_RANGE, "not in " + replica.id());
     }
 
     /** Makes a new leader forget the producers' sequence numbers. */

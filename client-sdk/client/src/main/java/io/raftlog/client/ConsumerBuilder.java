@@ -29,6 +29,13 @@ public interface ConsumerBuilder<K, V> {
     /** How many bytes of new records a node waits for before it responds to a fetch. Default: 1 byte; at most 1 MiB. */
     ConsumerBuilder<K, V> fetchMinBytes(int bytes);
 
+    /**
+     * Reads from replicas in this rack, the {@code node.rack} of their nodes, even if they are followers (KIP-392). A
+     * partition is read from its leader while the rack has no replica that is up to date. The records and their order
+     * are the same either way. Default: no rack, so all partitions are read from their leaders.
+     */
+    ConsumerBuilder<K, V> rack(String rack);
+
     /** Joins this consumer group, which then assigns the partitions. Default: no group. */
     ConsumerBuilder<K, V> group(String groupId);
 

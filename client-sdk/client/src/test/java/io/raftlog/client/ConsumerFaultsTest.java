@@ -21,6 +21,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A consumer under faults: a lost leader, a truncated position, corrupt records. */
 @Timeout(60)
@@ -128,6 +130,34 @@ class ConsumerFaultsTest {
             }
 
             assertThat(read).extracting(ConsumerRecord::offset).isEqualTo(offsets(0, 500));
+        }
+    }
+
+    @Test
+    void aConsumerWithARackStaysWithTheFollowerThatTheLeaderHasNamed() {
+        orders.append(0, 0, 10, 1);
+        cluster.preferReadReplica(2);
+        try (Consumer<String, String> consumer = orders.consumer().rack("near").build()) {
+            consumer.assign(List.of(FIRST));
+            read(consumer, 10);
+
+            cluster.node(1).kill();
+            orders.append(0, 10, 20, 1);
+
+            assertThat(read(consumer, 10)).extracting(ConsumerRecord::offset).isEqualTo(offsets(10, 20));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 9})
+    void aFollowerThatIsUnreachableOrUnknownIsLeftEvenIfTheLeaderKeepsNamingIt(int follower) {
+        orders.append(0, 0, 10, 1);
+        cluster.preferReadReplica(follower);
+        cluster.node(2).kill();
+        try (Consumer<String, String> consumer = orders.consumer().rack("near").build()) {
+            consumer.assign(List.of(FIRST));
+
+            assertThat(read(consumer, 10)).extracting(ConsumerRecord::offset).isEqualTo(offsets(0, 10));
         }
     }
 

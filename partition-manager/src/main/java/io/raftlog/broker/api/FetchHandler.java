@@ -49,7 +49,7 @@ public final class FetchHandler {
             "this node's memory for fetch responses is exhausted",
             "try again shortly; the limit is fetch.memory.bytes");
 
-    private final Routing routing;
+    private final FetchRound.Replicas replicas;
     private final MemoryPool memory;
     private final int maxBytes;
 
@@ -66,13 +66,15 @@ public final class FetchHandler {
      */
     public FetchHandler(
             Routing routing,
+            ReadReplicaSelector selector,
+            ReadLeases leases,
             MemoryPool memory,
             int maxBytes,
             RequestTimer timer,
             Executor executor,
             RandomGenerator random,
             NodeMeter meter) {
-        this.routing = routing;
+        this.replicas = new FetchRound.Replicas(routing, selector, leases);
         this.memory = memory;
         this.maxBytes = maxBytes;
 
@@ -206,7 +208,7 @@ public final class FetchHandler {
                 request.isolation(),
                 request.reader());
         CompletableFuture<FetchReply<B>> reply =
-                new PendingFetch<>(bounded, order, routing, delivery, executor).start(timer);
+                new PendingFetch<>(bounded, order, replicas, delivery, executor).start(timer);
         // Return the original future, not a dependent one, because the caller's cancellation must reach the pending
         // fetch.
         reply.thenAccept(this::recordMetrics);

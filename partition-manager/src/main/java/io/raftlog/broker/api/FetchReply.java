@@ -23,6 +23,8 @@ public final class FetchReply<B> implements AutoCloseable {
      * @param leaderEpoch the epoch in which this node leads; 0 if unknown
      * @param aborted the transactions whose records a {@code READ_COMMITTED} consumer must skip; empty for other
      *     consumers
+     * @param preferredReadReplica the node that the client should fetch from instead, in which case there are no
+     *     batches; 0 if there is none
      */
     public record Fetched<B>(
             PartitionId partition,
@@ -32,16 +34,33 @@ public final class FetchReply<B> implements AutoCloseable {
             long logStartOffset,
             long lastStableOffset,
             int leaderEpoch,
-            List<AbortedTransaction> aborted) {
+            List<AbortedTransaction> aborted,
+            int preferredReadReplica) {
         static Fetched<StoredBatches> withoutRecords(
                 PartitionId partition, Optional<RequestException> failure, long highWatermark, long logStartOffset) {
             return new Fetched<>(
-                    partition, StoredBatches.NONE, failure, highWatermark, logStartOffset, highWatermark, 0, List.of());
+                    partition,
+                    StoredBatches.NONE,
+                    failure,
+                    highWatermark,
+                    logStartOffset,
+                    highWatermark,
+                    0,
+                    List.of(),
+                    0);
         }
 
         <C> Fetched<C> withBatches(C others) {
             return new Fetched<>(
-                    partition, others, failure, highWatermark, logStartOffset, lastStableOffset, leaderEpoch, aborted);
+                    partition,
+                    others,
+                    failure,
+                    highWatermark,
+                    logStartOffset,
+                    lastStableOffset,
+                    leaderEpoch,
+                    aborted,
+                    preferredReadReplica);
         }
     }
 

@@ -1,9 +1,12 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.Isolation;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.IntPredicate;
 
 /**
  * A request for records of one or more partitions.
@@ -28,11 +31,36 @@ public record FetchRequest(
 
     /**
      * @param leaderEpoch the epoch of the leader that served the client's records before {@code offset}; 0 if unknown
+     * @param rack the client's rack, if a follower in it may serve this partition
      */
-    public record Target(PartitionId partition, long offset, int maxBytes, int leaderEpoch) {
+    public record Target(PartitionId partition, long offset, int maxBytes, int leaderEpoch, Optional<Rack> rack) {
+        public Target(PartitionId partition, long offset, int maxBytes, int leaderEpoch) {
+            this(partition, offset, maxBytes, leaderEpoch, Optional.empty());
+        }
+
         public Target(PartitionId partition, long offset, int maxBytes) {
             this(partition, offset, maxBytes, 0);
         }
+    }
+
+    /**
+     * The rack of a client (KIP-392).
+     *
+     * @param reachable whether the client's listener has an address for a node
+     */
+    public record Rack(String name, IntPredicate reachable) {
+        /** Returns empty if the name is empty, as it is for a client without a rack. */
+        public static Optional<Rack> of(String name, IntPredicate reachable) {
+            return name.isEmpty() ? Optional.empty() : Optional.of(new Rack(name, reachable));
+        }
+
+        boolean contains(int nodeId, MetadataImage image) {
+            return image.node(nodeId).filter(node -> node.rack().equals(name)).isPresent();
+        }
+    }
+
+    boolean hasRack() {
+        return targets.stream().anyMatch(target -> target.rack().isPresent());
     }
 
     public FetchRequest {

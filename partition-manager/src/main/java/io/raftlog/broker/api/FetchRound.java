@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static io.raftlog.broker.access.Permission.Operation.READ;
 
 import io.raftlog.broker.api.FetchReply.Fetched;
+import io.raftlog.broker.api.ReadReplicaSelector.Selection;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.metadata.RecoveryPlan;
@@ -24,6 +25,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * One pass over the partitions of a fetch, which collects batches up to the byte limits.
@@ -48,23 +50,29 @@ final class FetchRound {
      */
     record Order(int first, boolean strict) {}
 
+    /** Decides which replica serves a partition. */
+    record Replicas(Routing routing, ReadReplicaSelector selector, ReadLeases leases) {}
+
     private final FetchRequest request;
     private final Order order;
+    private final Replicas replicas;
     private final Routing routing;
+    private final boolean mayWait;
     /** The result for each partition, by its position in the request. */
     private final SortedMap<Integer, CompletableFuture<Fetched<StoredBatches>>> results = new TreeMap<>();
 
-    private final List<Watermark> watermarks = new ArrayList<>();
+    private final List<Supplier<CompletableFuture<Void>>> changes = new ArrayList<>();
     private final List<StoredBatches> found = new ArrayList<>();
     private int bytes;
-    private boolean refused;
+    private boolean urgent;
 
-    private record Watermark(LocalPartition partition, long end) {}
-
-    FetchRound(FetchRequest request, Order order, Routing routing) {
+    /** @param mayWait whether another round can follow this one */
+    FetchRound(FetchRequest request, Order order, Replicas replicas, boolean mayWait) {
         this.request = request;
         this.order = order;
-        this.routing = routing;
+        this.replicas = replicas;
+        this.routing = replicas.routing();
+        this.mayWait = mayWait;
     }
 
     void run() {
@@ -93,11 +101,11 @@ final class FetchRound {
     }
 
     /**
-     * Whether any partition has an error, or the request names no partition. In both cases the fetch returns
-     * immediately.
+     * Whether any partition has an error or a preferred read replica, or the request names no partition. In these
+     * cases the fetch returns immediately.
      */
-    boolean refused() {
-        return refused || request.targets().isEmpty();
+    boolean isUrgent() {
+        return urgent || request.targets().isEmpty();
     }
 
     CompletableFuture<List<Fetched<StoredBatches>>> results() {
@@ -118,47 +126,42 @@ final class FetchRound {
     }
 
     /**
-     * Returns a future for each partition that was read. It completes when the partition has readable records that this
-     * round did not see.
+     * Returns futures that complete when another round may have a different result, as when a partition has readable
+     * records that this round did not see.
      */
-    List<CompletableFuture<Void>> watermarksMoved() {
-        return watermarks.stream()
-                .map(watermark -> watermark.partition().readable(watermark.end(), request.isolation()))
-                .toList();
+    List<CompletableFuture<Void>> changes() {
+        return changes.stream().map(Supplier::get).toList();
     }
 
     private CompletableFuture<Fetched<StoredBatches>> find(LocalPartition partition, FetchRequest.Target target) {
         Optional<FetchResult.Refused> truncated = truncation(partition, target);
         if (truncated.isPresent()) {
-            refused = true;
+            urgent = true;
             return CompletableFuture.completedFuture(
                     refused(target, truncated.get().refusal(), truncated.get()));
         }
-        int limit = Math.min(Math.max(0, request.maxBytes() - bytes), target.maxBytes());
+        int epoch = partition.leadingEpoch();
+        if (epoch == 0 && replicas.leases().tryUse(target)) {
+            return CompletableFuture.completedFuture(findAsFollower(partition, target));
+        }
+        Selection selection = target.rack()
+                .filter(rack -> epoch != 0)
+                .map(rack -> replicas.selector().select(target.partition(), epoch, rack))
+                .orElse(Selection.LEADER);
+        // Hold the records back until the follower has responded, so that they do not cross racks needlessly.
+        Optional<CompletableFuture<Void>> pending = selection.pending().filter(outcome -> mayWait);
+        pending.ifPresent(outcome -> changes.add(outcome::copy));
+        int limit = selection.follower() != 0 || pending.isPresent() ? 0 : limit(target);
         FetchResult result =
                 partition.fetch(target.offset(), Math.min(MAX_PARTITION_BYTES, limit), request.isolation());
         if (result instanceof FetchResult.Fetched fetched) {
-            boolean skipped = order.strict() && bytes > 0 && fetched.batches().sizeInBytes() > limit;
-            StoredBatches batches = skipped ? StoredBatches.NONE : fetched.batches();
-            bytes += batches.sizeInBytes();
-            found.add(fetched.batches());
-            watermarks.add(new Watermark(
-                    partition,
-                    request.isolation() == Isolation.READ_COMMITTED
-                            ? fetched.lastStableOffset()
-                            : fetched.highWatermark()));
-            return CompletableFuture.completedFuture(new Fetched<>(
-                    target.partition(),
-                    batches,
-                    Optional.empty(),
-                    fetched.highWatermark(),
-                    fetched.logStartOffset(),
-                    fetched.lastStableOffset(),
-                    partition.leadingEpoch(),
-                    skipped ? List.of() : fetched.aborted()));
+            urgent |= selection.follower() != 0;
+            changes.add(() -> partition.readable(readableEnd(fetched), request.isolation()));
+            return CompletableFuture.completedFuture(
+                    collect(target, fetched, partition.leadingEpoch(), selection.follower()));
         }
         if (result instanceof FetchResult.Refused error) {
-            refused = true;
+            urgent = true;
             boolean beyond =
                     error.refusal().code() == ErrorCode.OFFSET_OUT_OF_RANGE && target.offset() > error.highWatermark();
             return beyond
@@ -166,6 +169,53 @@ final class FetchRound {
                     : CompletableFuture.completedFuture(refused(target, error.refusal(), error));
         }
         throw new AssertionError(result);
+    }
+
+    private Fetched<StoredBatches> findAsFollower(LocalPartition partition, FetchRequest.Target target) {
+        FetchResult result = partition.fetchAsFollower(
+                target.offset(), Math.min(MAX_PARTITION_BYTES, limit(target)), request.isolation());
+        if (result instanceof FetchResult.Fetched fetched) {
+            changes.add(() -> partition.readableAsFollower(readableEnd(fetched), request.isolation()));
+            return collect(target, fetched, /* leaderEpoch= */ 0, /* preferredReadReplica= */ 0);
+        }
+        var error = (FetchResult.Refused) result;
+        if (target.offset() > error.highWatermark()) {
+            // The consumer comes from the leader, which is a little ahead. It is sent back only if the fetch ends
+            // before
+            // this replica has caught up.
+            changes.add(() -> partition.readableAsFollower(target.offset() - 1, Isolation.READ_UNCOMMITTED));
+        } else {
+            urgent = true;
+        }
+        return refused(target, error.refusal(), error);
+    }
+
+    /** The bytes that the request still allows for this partition. */
+    private int limit(FetchRequest.Target target) {
+        return Math.min(Math.max(0, request.maxBytes() - bytes), target.maxBytes());
+    }
+
+    private long readableEnd(FetchResult.Fetched fetched) {
+        return request.isolation() == Isolation.READ_COMMITTED ? fetched.lastStableOffset() : fetched.highWatermark();
+    }
+
+    /** Adds the batches to this round, unless they exceed a strict limit. */
+    private Fetched<StoredBatches> collect(
+            FetchRequest.Target target, FetchResult.Fetched fetched, int leaderEpoch, int preferredReadReplica) {
+        boolean skipped = order.strict() && bytes > 0 && fetched.batches().sizeInBytes() > limit(target);
+        StoredBatches batches = skipped ? StoredBatches.NONE : fetched.batches();
+        bytes += batches.sizeInBytes();
+        found.add(fetched.batches());
+        return new Fetched<>(
+                target.partition(),
+                batches,
+                Optional.empty(),
+                fetched.highWatermark(),
+                fetched.logStartOffset(),
+                fetched.lastStableOffset(),
+                leaderEpoch,
+                skipped ? List.of() : fetched.aborted(),
+                preferredReadReplica);
     }
 
     /**
@@ -228,13 +278,13 @@ final class FetchRound {
     }
 
     private CompletableFuture<Fetched<StoredBatches>> denied(FetchRequest.Target target, Refusal denial) {
-        refused = true;
+        urgent = true;
         return CompletableFuture.completedFuture(
                 Fetched.withoutRecords(target.partition(), Optional.of(new RequestException(denial)), 0, 0));
     }
 
     private CompletableFuture<Fetched<StoredBatches>> noReplica(FetchRequest.Target target) {
-        refused = true;
+        urgent = true;
         return routing.noReplica(target.partition())
                 .thenApply(failure -> Fetched.withoutRecords(target.partition(), Optional.of(failure), 0, 0));
     }

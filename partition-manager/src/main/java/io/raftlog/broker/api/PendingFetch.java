@@ -19,12 +19,15 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 final class PendingFetch<B> {
-    /** How often a fetch that waits checks that its reader still has the permission. */
-    static final Duration AUTHORIZATION_INTERVAL = Duration.ofSeconds(2);
+    /**
+     * How often a fetch that waits checks that its reader still has the permission, and that this replica should still
+     * serve the reader's rack.
+     */
+    static final Duration RECHECK_INTERVAL = Duration.ofSeconds(2);
 
     private final FetchRequest request;
     private final FetchRound.Order order;
-    private final Routing routing;
+    private final FetchRound.Replicas replicas;
     private final Function<FetchReply<StoredBatches>, FetchReply<B>> delivery;
     private final Executor executor;
     private final CompletableFuture<FetchReply<B>> reply = new CompletableFuture<>();
@@ -36,12 +39,12 @@ final class PendingFetch<B> {
     PendingFetch(
             FetchRequest request,
             FetchRound.Order order,
-            Routing routing,
+            FetchRound.Replicas replicas,
             Function<FetchReply<StoredBatches>, FetchReply<B>> delivery,
             Executor executor) {
         this.request = request;
         this.order = order;
-        this.routing = routing;
+        this.replicas = replicas;
         this.delivery = delivery;
         this.executor = executor;
     }
@@ -59,7 +62,8 @@ final class PendingFetch<B> {
                 Optional.ofNullable(recheck).ifPresent(RequestTimer.Alarm::cancel);
                 wake.run();
             });
-            if (request.reader().isRestricted() && request.maxWait().compareTo(AUTHORIZATION_INTERVAL) > 0) {
+            if (request.maxWait().compareTo(RECHECK_INTERVAL) > 0
+                    && (request.reader().isRestricted() || request.hasRack())) {
                 recheckLater(timer);
             }
         }
@@ -68,7 +72,7 @@ final class PendingFetch<B> {
     }
 
     private void recheckLater(RequestTimer timer) {
-        recheck = timer.after(AUTHORIZATION_INTERVAL, () -> {
+        recheck = timer.after(RECHECK_INTERVAL, () -> {
             if (!reply.isDone()) {
                 recheckLater(timer);
                 wake.run();
@@ -80,7 +84,7 @@ final class PendingFetch<B> {
         if (reply.isDone()) {
             return;
         }
-        FetchRound round = new FetchRound(request, order, routing);
+        FetchRound round = new FetchRound(request, order, replicas, /* mayWait= */ !expired);
         try {
             round.run();
         } catch (RuntimeException | Error e) {
@@ -88,11 +92,11 @@ final class PendingFetch<B> {
             reply.completeExceptionally(e);
             return;
         }
-        if (expired || round.refused() || round.bytes() >= request.minBytes()) {
+        if (expired || round.isUrgent() || round.bytes() >= request.minBytes()) {
             finish(round);
         } else {
             round.close();
-            await(round.watermarksMoved());
+            await(round.changes());
         }
     }
 
@@ -110,16 +114,16 @@ final class PendingFetch<B> {
                 });
     }
 
-    private void await(List<CompletableFuture<Void>> watermarks) {
+    private void await(List<CompletableFuture<Void>> changes) {
         AtomicBoolean woken = new AtomicBoolean();
         Runnable wakeOnce = () -> {
             if (woken.compareAndSet(false, true)) {
-                watermarks.forEach(moved -> moved.cancel(false));
+                changes.forEach(change -> change.cancel(false));
                 executor.execute(this::run);
             }
         };
         wake = wakeOnce;
-        watermarks.forEach(moved -> moved.whenComplete((done, failure) -> wakeOnce.run()));
+        changes.forEach(change -> change.whenComplete((done, failure) -> wakeOnce.run()));
         if (expired || reply.isDone()) {
             wakeOnce.run();
         }

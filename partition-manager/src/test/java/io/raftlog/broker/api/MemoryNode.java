@@ -67,7 +67,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -99,6 +98,10 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     public final ReportedLeaders reported = new ReportedLeaders();
     public final PartitionLeaders leaders = leaders(Runnable::run);
     public final Routing routing = new Routing(NODE, this, metadata, leaders);
+    final ReadLeases readLeases = new ReadLeases(NODE, routing, leaders, gate, () -> nanos);
+    /** Carries this node's offers of read leases. */
+    ReadReplicaSelector.Link followers = (nodeId, request) -> new CompletableFuture<>();
+
     public final ProducerIds producerIds = new ProducerIds(NODE, metadata);
     private final MetadataStateMachine machine = new MetadataStateMachine(images);
     private final List<Runnable> due = new ArrayList<>();
@@ -111,6 +114,11 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     public volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
     public MemoryNode() {
+        this(List.of("", "", ""));
+    }
+
+    /** @param racks the racks of the three nodes */
+    MemoryNode(List<String> racks) {
         for (int nodeId = 1; nodeId <= 3; nodeId++) {
             apply(Commands.registerNode(
                     new RegisteredNode(
@@ -120,7 +128,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                             new NodeAddress("127.0.0.1", 9500 + nodeId),
                             0,
                             "",
-                            ""),
+                            racks.get(nodeId - 1)),
                     Format.NEWEST_LEVEL));
         }
         gate.open();
@@ -247,7 +255,24 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     }
 
     public FetchHandler fetch(int maxBytes) {
-        return new FetchHandler(routing, fetchMemory, maxBytes, this, Runnable::run, new Random(42), NodeMeter.NONE);
+        var selector = new ReadReplicaSelector(
+                NODE,
+                routing,
+                suspected::contains,
+                (nodeId, request) -> followers.call(nodeId, request),
+                this,
+                Runnable::run,
+                () -> nanos);
+        return new FetchHandler(
+                routing,
+                selector,
+                readLeases,
+                fetchMemory,
+                maxBytes,
+                this,
+                Runnable::run,
+                new Random(42),
+                NodeMeter.NONE);
     }
 
     @Override
@@ -286,7 +311,11 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
 
     /** Advances the clock by 50 ms, and runs all scheduled actions whatever their delay. */
     public void runTimers() {
-        nanos += TimeUnit.MILLISECONDS.toNanos(50);
+        runTimersAfter(Duration.ofMillis(50));
+    }
+
+    void runTimersAfter(Duration time) {
+        nanos += time.toNanos();
         List<Runnable> now = List.copyOf(due);
         due.clear();
         now.forEach(Runnable::run);

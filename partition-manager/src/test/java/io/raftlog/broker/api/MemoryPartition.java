@@ -12,10 +12,12 @@ import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.TransactionEnd;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -58,6 +60,10 @@ public final class MemoryPartition implements LocalPartition {
 
     public long highWatermark;
     long logStart;
+    /** The voting followers that {@link #status} reports. */
+    List<RaftGroupStatus.Follower> followers = List.of();
+    /** How often this replica was asked to announce its commits. */
+    int announcements;
     /** Trims are acknowledged when this completes. */
     CompletableFuture<Void> trimsCommit = CompletableFuture.completedFuture(null);
 
@@ -85,6 +91,11 @@ public final class MemoryPartition implements LocalPartition {
         if (leaderId != 1) {
             return CompletableFuture.completedFuture(new AppendResult.Refused(notLeader()));
         }
+        return replicate(bytes);
+    }
+
+    /** Appends a batch whatever this replica's role. */
+    synchronized CompletableFuture<AppendResult> replicate(ByteBuffer bytes) {
         RecordBatch batch = RecordBatch.of(bytes);
         CompletableFuture<AppendResult> result = new CompletableFuture<>();
         heldBack.add(() -> {
@@ -138,6 +149,17 @@ public final class MemoryPartition implements LocalPartition {
             return new FetchResult.Refused(
                     Refusal.of(ErrorCode.OFFSET_OUT_OF_RANGE, "offset " + offset), highWatermark, 0);
         }
+        return read(offset, maxBytes);
+    }
+
+    @Override
+    public synchronized FetchResult fetchAsFollower(long offset, int maxBytes, Isolation isolation) {
+        return offset < logStart || offset > highWatermark
+                ? new FetchResult.Refused(notLeader(), highWatermark, logStart)
+                : read(offset, maxBytes);
+    }
+
+    private FetchResult read(long offset, int maxBytes) {
         List<Stored> batches = new ArrayList<>();
         int bytes = 0;
         for (Stored stored : log) {
@@ -156,8 +178,18 @@ public final class MemoryPartition implements LocalPartition {
 
     @Override
     public synchronized CompletableFuture<Void> readable(long offset, Isolation isolation) {
+        return leaderId == 1 ? readableAsFollower(offset, isolation) : CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public void announceCommits(Duration duration) {
+        announcements++;
+    }
+
+    @Override
+    public synchronized CompletableFuture<Void> readableAsFollower(long offset, Isolation isolation) {
         CompletableFuture<Void> readable = new CompletableFuture<>();
-        if (highWatermark > offset || leaderId != 1) {
+        if (highWatermark > offset) {
             readable.complete(null);
         } else {
             waiting.add(readable);
@@ -245,7 +277,7 @@ public final class MemoryPartition implements LocalPartition {
     @Override
     public Optional<PartitionReplica.Status> status() {
         return Optional.of(new PartitionReplica.Status(
-                leaderId == 1, leaderId == 1, leaderId, EPOCH, logStart, highWatermark, highWatermark, 0, List.of()));
+                leaderId == 1, leaderId == 1, leaderId, EPOCH, logStart, highWatermark, highWatermark, 0, followers));
     }
 
     /** Counts reads and closes. */

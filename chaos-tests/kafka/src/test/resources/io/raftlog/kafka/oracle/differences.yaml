@@ -288,9 +288,9 @@
   reason: a bug in Kafka
 
 - subject: racks, fetching from followers
-  kafka: places replicas by `broker.rack`, and can let consumers read from a follower (KIP-392)
-  raftlog: is not rack-aware. Consumers read from the leader
-  reason: not built yet
+  kafka: places replicas by `broker.rack`. With `replica.selector.class`, the leader sends consumers to a follower in their rack (KIP-392). Any follower serves fetches
+  raftlog: places replicas by `node.rack`, and needs no selector. A follower serves only consumers of its rack, while the leader keeps it selected. It returns `NOT_LEADER_OR_FOLLOWER` otherwise, and for an offset that it lacks
+  reason: a follower that lags or is cut off never stalls or resets a consumer
 
 - subject: listeners
   kafka: has any number, each with its own security protocol

@@ -10,5 +10,6 @@ import java.time.Duration;
  * @param partitionBytes the number of buffered bytes at which fetching of a partition is paused
  * @param totalBytes the limit for all bytes that are buffered or requested; it is exceeded only if a single batch is
  *     larger than the size that a fetch requested
+ * @param rack the consumer's rack; empty if it has none
  */
-public record FetchSettings(Duration maxWait, int minBytes, int partitionBytes, long totalBytes) {}
+public record FetchSettings(Duration maxWait, int minBytes, int partitionBytes, long totalBytes, String rack) {}

@@ -145,9 +145,9 @@ public final class Fetcher implements AutoCloseable {
         Map<NodeAddress, List<PartitionFetch>> due = new LinkedHashMap<>();
         for (PartitionFetch partition : partitions.values()) {
             if (partition.isDue(now, settings.partitionBytes())) {
-                Optional<NodeAddress> leader = partition.search.target();
-                if (leader.isPresent()) {
-                    due.computeIfAbsent(leader.get(), node -> new ArrayList<>()).add(partition);
+                Optional<NodeAddress> target = partition.target();
+                if (target.isPresent()) {
+                    due.computeIfAbsent(target.get(), node -> new ArrayList<>()).add(partition);
                 } else {
                     router.metadata().refreshSoon();
                     retryLater(partition, NO_REPLICAS_BACKOFF_NANOS);
@@ -206,7 +206,9 @@ public final class Fetcher implements AutoCloseable {
             FetchRequest.Builder request = FetchRequest.newBuilder()
                     .setMaxWaitMs((int) settings.maxWait().toMillis())
                     .setMinBytes(settings.minBytes())
-                    .setMaxBytes(maxResponseBytes());
+                    .setMaxBytes(maxResponseBytes())
+                    .setRack(settings.rack());
+            long now = router.clock().nanoTime();
             for (PartitionFetch part : parts.values()) {
                 part.inFlight = true;
                 long room = Math.max(1, settings.partitionBytes() - part.bufferedBytes);
@@ -214,6 +216,7 @@ public final class Fetcher implements AutoCloseable {
                         .setPartition(ClientWire.encode(part.id))
                         .setOffset(part.nextOffset)
                         .setLeaderEpoch(part.leaderEpoch)
+                        .setLeaderOnly(part.isLeaderOnly(now))
                         .setMaxBytes((int) room));
             }
             var response = router.fetch(node, request.build(), fetchTimeout());
@@ -271,7 +274,30 @@ public final class Fetcher implements AutoCloseable {
             timeouts = failure.code() == ErrorCode.TIMED_OUT ? timeouts + 1 : 0;
             router.metadata().refreshSoon();
             for (PartitionFetch part : parts.values()) {
-                retryLater(part, part.search.failed(node, failure.leader()));
+                if (!leavesFollower(part, failure)) {
+                    retryLater(part, part.search.failed(node, failure.leader()));
+                }
+            }
+        }
+
+        /**
+         * Returns the partition to its leader if this node is its read replica. Only the leader's errors are reported,
+         * because a follower may be behind or damaged.
+         */
+        private boolean leavesFollower(PartitionFetch partition, Object reason) {
+            if (partition.readReplica == null) {
+                return false;
+            }
+            LOG.debug("{}: returning from the follower at {} to the leader: {}", partition.name, node, reason);
+            partition.returnToLeader(router.clock().nanoTime());
+            return true;
+        }
+
+        private void redirect(PartitionFetch partition, int nodeId) {
+            partition.readReplica = router.metadata().view().nodes().get(nodeId);
+            if (partition.readReplica == null) {
+                router.metadata().refreshSoon();
+                partition.returnToLeader(router.clock().nanoTime());
             }
         }
 
@@ -291,11 +317,17 @@ public final class Fetcher implements AutoCloseable {
         }
 
         private void records(PartitionFetch partition, FetchedPartition part) {
-            partition.search.succeeded(node);
+            if (partition.readReplica == null) {
+                partition.search.succeeded(node);
+            }
             if (part.getLeaderEpoch() > 0) {
                 partition.leaderEpoch = part.getLeaderEpoch();
             }
             failingNodes.remove(node);
+            if (part.getPreferredReadReplica() != 0 && !settings.rack().isEmpty()) {
+                redirect(partition, part.getPreferredReadReplica());
+                return;
+            }
             BatchCheck checked = BatchCheck.of(
                     ByteStrings.arrayBacked(part.getBatches()), partition.nextOffset, partition.gapsAllowed);
             if (!checked.batches().isEmpty()) {
@@ -309,6 +341,8 @@ public final class Fetcher implements AutoCloseable {
             }
             if (checked.violation().isEmpty()) {
                 partition.onValidResponse();
+            } else if (leavesFollower(partition, checked.violation())) {
+                LOG.warn("{}: {} sent {}; fetching it from the leader", partition.name, node, checked.violation());
             } else if (partition.mayRetryInvalid()) {
                 LOG.warn("{}: {} sent {}; fetching it again", partition.name, node, checked.violation());
                 retryLater(partition, partition.search.busy());
@@ -322,6 +356,9 @@ public final class Fetcher implements AutoCloseable {
         }
 
         private void refused(PartitionFetch partition, FetchedPartition part, Failure failure) {
+            if (leavesFollower(partition, failure)) {
+                return;
+            }
             switch (failure.code()) {
                 case OFFSET_OUT_OF_RANGE -> stopWithError(partition, part, failure);
                 case UNKNOWN_TOPIC, UNKNOWN_PARTITION -> {

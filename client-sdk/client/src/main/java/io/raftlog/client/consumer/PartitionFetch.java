@@ -2,8 +2,12 @@ package io.raftlog.client.consumer;
 
 import io.raftlog.client.routing.CachedTopic;
 import io.raftlog.client.routing.LeaderSearch;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of fetching one partition.
@@ -12,6 +16,12 @@ import io.raftlog.model.TopicPartition;
  */
 final class PartitionFetch {
     private static final int MAX_INVALID_RESPONSES = 3;
+
+    /**
+     * How long a partition is read from its leader after a follower has failed. The leader may keep naming a follower
+     * that only this client cannot reach.
+     */
+    private static final Duration LEADER_ONLY_PERIOD = Duration.ofSeconds(10);
 
     final TopicPartition name;
     final CachedTopic topic;
@@ -26,6 +36,12 @@ final class PartitionFetch {
      * that the leader can detect a log truncation (KIP-320).
      */
     int leaderEpoch;
+
+    /** The follower that the leader has named (KIP-392); null while the partition is read from its leader. */
+    @Nullable
+    NodeAddress readReplica;
+
+    private long leaderOnlyUntilNanos;
 
     long bufferedBytes;
     long notBeforeNanos;
@@ -43,6 +59,21 @@ final class PartitionFetch {
         this.gapsAllowed = topic.isCompacted();
         this.nextOffset = offset;
         this.notBeforeNanos = nowNanos;
+        this.leaderOnlyUntilNanos = nowNanos;
+    }
+
+    /** The node to fetch from; empty if no replica is known. */
+    Optional<NodeAddress> target() {
+        return readReplica == null ? search.target() : Optional.of(readReplica);
+    }
+
+    void returnToLeader(long nowNanos) {
+        readReplica = null;
+        leaderOnlyUntilNanos = nowNanos + LEADER_ONLY_PERIOD.toNanos();
+    }
+
+    boolean isLeaderOnly(long nowNanos) {
+        return leaderOnlyUntilNanos - nowNanos > 0;
     }
 
     boolean isDue(long nowNanos, int partitionBytes) {

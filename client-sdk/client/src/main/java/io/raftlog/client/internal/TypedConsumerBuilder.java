@@ -45,6 +45,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     private long totalBytes = 32L << 20;
     private Duration maxWait = Duration.ofMillis(500);
     private int minBytes = 1;
+    private String rack = "";
     private String groupId = "";
     private String instanceId = "";
     private Set<String> topics = Set.of();
@@ -115,6 +116,12 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     @Override
     public ConsumerBuilder<K, V> fetchMinBytes(int bytes) {
         minBytes = requirePositive("fetchMinBytes", bytes);
+        return this;
+    }
+
+    @Override
+    public ConsumerBuilder<K, V> rack(String name) {
+        rack = requireName("rack", name);
         return this;
     }
 
@@ -272,7 +279,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     private PartitionReaders<K, V> reads() {
         return new PartitionReaders<>(
                 router,
-                new FetchSettings(maxWait, minBytes, partitionBytes, totalBytes),
+                new FetchSettings(maxWait, minBytes, partitionBytes, totalBytes, rack),
                 new PartitionReaders.Options(onTruncated, maxPollRecords),
                 keys,
                 values);

@@ -68,6 +68,7 @@ public final class FakeCluster implements AutoCloseable {
     private volatile UnaryOperator<Message> responses = UnaryOperator.identity();
     private final AtomicLong fetches = new AtomicLong();
     private final Map<Integer, GetMetadataResponse> frozenMetadata = new TreeMap<>();
+    private volatile int readReplica;
     private long version = 1;
     private final MockClock clock = new MockClock();
     private final AtomicLong foreignStreams = new AtomicLong();
@@ -246,6 +247,11 @@ public final class FakeCluster implements AutoCloseable {
         return Optional.of(error.build());
     }
 
+    /** Makes leaders send all consumers with a rack to this node, whether it runs or not. */
+    public void preferReadReplica(int nodeId) {
+        readReplica = nodeId;
+    }
+
     FetchResponse fetch(FakeNode node, FetchRequest request) {
         fetches.incrementAndGet();
         long deadline =
@@ -254,8 +260,11 @@ public final class FakeCluster implements AutoCloseable {
             FetchResponse.Builder response = FetchResponse.newBuilder();
             boolean any = false;
             for (FetchPartition requested : request.getPartitionsList()) {
-                FetchedPartition part = fetch(node, requested);
-                any |= part.hasError() || !part.getBatches().isEmpty();
+                FetchedPartition part =
+                        fetch(node, requested, !request.getRack().isEmpty() && !requested.getLeaderOnly());
+                any |= part.hasError()
+                        || part.getPreferredReadReplica() != 0
+                        || !part.getBatches().isEmpty();
                 response.addPartitions(part);
             }
             if (any || System.nanoTime() >= deadline) {
@@ -275,12 +284,15 @@ public final class FakeCluster implements AutoCloseable {
         }
     }
 
-    private FetchedPartition fetch(FakeNode node, FetchPartition requested) {
+    private FetchedPartition fetch(FakeNode node, FetchPartition requested, boolean hasRack) {
         FetchedPartition.Builder response = FetchedPartition.newBuilder().setPartition(requested.getPartition());
         Optional<FakePartition> found = find(requested.getPartition());
-        Optional<Error> error = refusal(node, found);
+        boolean isReadReplica = hasRack && node.id() == readReplica;
+        Optional<Error> error = isReadReplica ? Optional.empty() : refusal(node, found);
         if (error.isPresent()) {
             return response.setError(error.get()).build();
+        } else if (hasRack && !isReadReplica && readReplica != 0) {
+            return response.setPreferredReadReplica(readReplica).build();
         }
         FakePartition partition = found.orElseThrow();
         partition.recordFetch(requested.getOffset());

@@ -19,6 +19,7 @@ import io.raftlog.broker.api.ClientQuotas.Direction;
 import io.raftlog.broker.api.ClientQuotas.Pacer;
 import io.raftlog.broker.api.Endpoint;
 import io.raftlog.broker.api.FetchReply;
+import io.raftlog.broker.api.FetchRequest.Rack;
 import io.raftlog.broker.api.FetchRequest.Target;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.ProduceRound;
@@ -250,12 +251,15 @@ final class BrokerService {
     }
 
     private io.raftlog.broker.api.FetchRequest fetchRequest(Caller caller, FetchRequest request) {
+        // The SDK falls back to the leader by itself if it has no address for a node.
+        Optional<Rack> rack = Rack.of(request.getRack(), nodeId -> true);
         List<Target> targets = request.getPartitionsList().stream()
                 .map(entry -> new Target(
                         Protos.partitionId(entry.getPartition()),
                         entry.getOffset(),
                         entry.getMaxBytes(),
-                        entry.getLeaderEpoch()))
+                        entry.getLeaderEpoch(),
+                        entry.getLeaderOnly() ? Optional.empty() : rack))
                 .toList();
         if (targets.size() > MAX_REPETITIONS) {
             limitRepetitions(targets.stream().map(Target::partition));
@@ -284,6 +288,7 @@ final class BrokerService {
                     .setHighWatermark(fetched.highWatermark())
                     .setLogStartOffset(fetched.logStartOffset())
                     .setLeaderEpoch(fetched.leaderEpoch())
+                    .setPreferredReadReplica(fetched.preferredReadReplica())
                     // The buffer no longer changes, so it need not be copied.
                     .setBatches(UnsafeByteOperations.unsafeWrap(fetched.batches()));
             fetched.failure().ifPresent(failure -> partition.setError(Protos.error(failure)));

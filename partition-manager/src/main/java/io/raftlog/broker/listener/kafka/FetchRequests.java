@@ -5,6 +5,7 @@ import static io.raftlog.broker.access.Permission.Operation.READ;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.FetchReply;
 import io.raftlog.broker.api.FetchReply.Fetched;
+import io.raftlog.broker.api.FetchRequest.Rack;
 import io.raftlog.broker.api.FetchRequest.Target;
 import io.raftlog.broker.api.ListOffsetsHandler.Divergence;
 import io.raftlog.budget.HeapShare;
@@ -60,8 +61,13 @@ final class FetchRequests extends KafkaEndpoint {
             return data.errorCode() == Errors.NONE.code() && !FetchResponse.isDivergingEpoch(data);
         }
 
-        Target target() {
-            return new Target(id, requested.fetchOffset(), Math.max(1, requested.partitionMaxBytes()));
+        Target target(Optional<Rack> rack) {
+            int maxBytes = Math.max(1, requested.partitionMaxBytes());
+            // Only the leader validates a last fetched epoch, so a follower would send such a client back each time.
+            return rack.isEmpty() || requested.lastFetchedEpoch() >= 0
+                    ? new Target(id, requested.fetchOffset(), maxBytes)
+                    : new Target(
+                            id, requested.fetchOffset(), maxBytes, Math.max(0, requested.currentLeaderEpoch()), rack);
         }
     }
 
@@ -232,13 +238,15 @@ final class FetchRequests extends KafkaEndpoint {
                         .mapToInt(topic -> topic.partitions().size())
                         .sum();
         Isolation isolation = isolation(request.isolationLevel());
+        Optional<Rack> rack =
+                Rack.of(request.rackId(), node -> backend.broker(node).isPresent());
         CompletableFuture<FetchReply<StoredBatches>> read = backend.handlers()
                 .fetch()
                 .find(new io.raftlog.broker.api.FetchRequest(
                         Duration.ofMillis(allReadable ? Math.max(0, request.maxWaitMs()) : 0),
                         Math.max(0, request.minBytes()),
                         Math.max(1, request.maxBytes()),
-                        readable.stream().map(Entry::target).toList(),
+                        readable.stream().map(entry -> entry.target(rack)).toList(),
                         isolation));
         read.whenComplete((fetched, failure) -> {
             if (fetched == null) {
@@ -292,6 +300,9 @@ final class FetchRequests extends KafkaEndpoint {
                     version,
                     response);
         } else {
+            if (fetched.preferredReadReplica() != 0) {
+                data.setPreferredReadReplica(fetched.preferredReadReplica());
+            }
             data.setRecords(new FetchedRecords(fetched.batches()))
                     .setHighWatermark(fetched.highWatermark())
                     .setLastStableOffset(fetched.lastStableOffset())

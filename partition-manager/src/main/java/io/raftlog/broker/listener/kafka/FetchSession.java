@@ -176,6 +176,6 @@ final class FetchSession implements FetchSessions.Lookup {
             partitions.remove(key);
             partitions.put(key, partition);
         }
-        return !known || hasRecords || FetchResponse.isDivergingEpoch(data);
+        return !known || hasRecords || FetchResponse.isDivergingEpoch(data) || FetchResponse.isPreferredReplica(data);
     }
 }

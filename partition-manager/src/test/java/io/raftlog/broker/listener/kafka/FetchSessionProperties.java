@@ -253,6 +253,29 @@ class FetchSessionProperties {
     }
 
     @Example
+    void aPreferredReadReplicaIsSentEvenIfNothingElseHasChanged() {
+        var session = new FetchSession(1, false);
+        session.update(next(0, 0)
+                .setTopics(List.of(new FetchTopic().setTopic("a").setPartitions(List.of(new FetchPartition())))));
+        session.removeUnchanged(response(session.topics().get(0), -1));
+
+        List<FetchableTopicResponse> unchanged = response(session.topics().get(0), -1);
+        List<FetchableTopicResponse> redirect = response(session.topics().get(0), 2);
+        session.removeUnchanged(unchanged);
+        session.removeUnchanged(redirect);
+
+        assertThat(unchanged).isEmpty();
+        assertThat(redirect).hasSize(1);
+    }
+
+    private static List<FetchableTopicResponse> response(FetchTopic topic, int preferredReadReplica) {
+        PartitionData data = new State(0, 0, Errors.NONE.code()).response(0, 0);
+        return new ArrayList<>(List.of(new FetchableTopicResponse()
+                .setTopic(topic.topic())
+                .setPartitions(new ArrayList<>(List.of(data.setPreferredReadReplica(preferredReadReplica))))));
+    }
+
+    @Example
     void aFullCacheAdmitsANewSessionOnlyByEvictingAnIdleOne() {
         Map<TopicPartition, State> node = emptyNode();
         List<Client> clients = List.of(new Client(), new Client());

@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.records;
 
 import io.raftlog.client.Consumer;
+import io.raftlog.client.ConsumerBuilder;
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.Topic;
@@ -95,14 +96,20 @@ public final class ConsumeCommand extends Subcommand {
     @Nullable
     String format;
 
+    @Option(
+            names = "--rack",
+            paramLabel = "RACK",
+            description = "Read from the replicas in this rack, even if they are followers. Default: from the leaders.")
+    @Nullable
+    String rack;
+
     @Override
     protected ExitCode run() throws Exception {
         RecordPrinter printer = printer();
         if (group != null) {
             return runInGroup(group, printer);
         }
-        try (Consumer<byte[], byte[]> consumer =
-                client().consumer(Serdes.bytes(), Serdes.bytes()).build()) {
+        try (Consumer<byte[], byte[]> consumer = consumer().build()) {
             List<TopicPartition> selected = selected(Topics.find(this, topic));
             ReadingRange range =
                     ReadingRange.resolve(consumer, selected, fromBeginning ? new LogPosition.Start() : from, end());
@@ -119,6 +126,14 @@ public final class ConsumeCommand extends Subcommand {
         return ExitCode.OK;
     }
 
+    private ConsumerBuilder<byte[], byte[]> consumer() throws Exception {
+        if (rack != null && rack.isEmpty()) {
+            throw CommandFailure.usage("--rack is empty", "name a rack, or leave --rack out to read from the leaders");
+        }
+        ConsumerBuilder<byte[], byte[]> builder = client().consumer(Serdes.bytes(), Serdes.bytes());
+        return rack == null ? builder : builder.rack(rack);
+    }
+
     private ExitCode runInGroup(String groupId, RecordPrinter printer) throws Exception {
         if (groupId.isEmpty()) {
             throw CommandFailure.usage("-g is empty", "name a group, or leave -g out to read without one");
@@ -131,7 +146,7 @@ public final class ConsumeCommand extends Subcommand {
         try {
             Topic found = Topics.find(this, topic);
             new GroupConsumeLoop(groupId, found, fromBeginning ? new LogPosition.Start() : from, exitAtEnd, count)
-                    .run(client(), stdio().out(), printer);
+                    .run(client(), consumer(), stdio().out(), printer);
         } catch (OffsetOutOfRangeException e) {
             throw CommandFailure.of(
                     e.code(),

@@ -1,11 +1,11 @@
 package io.raftlog.tools.cli.records;
 
 import io.raftlog.client.Consumer;
+import io.raftlog.client.ConsumerBuilder;
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.ConsumerRecords;
 import io.raftlog.client.GroupMembership;
 import io.raftlog.client.RaftlogClient;
-import io.raftlog.client.Serdes;
 import io.raftlog.client.StartFrom;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.Topic;
@@ -33,9 +33,9 @@ record GroupConsumeLoop(String group, Topic topic, LogPosition from, boolean exi
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(10);
 
-    void run(RaftlogClient client, Stdout out, RecordPrinter printer) throws IOException {
-        Consumer<byte[], byte[]> consumer = client.consumer(Serdes.bytes(), Serdes.bytes())
-                .group(group)
+    void run(RaftlogClient client, ConsumerBuilder<byte[], byte[]> builder, Stdout out, RecordPrinter printer)
+            throws IOException {
+        Consumer<byte[], byte[]> consumer = builder.group(group)
                 .topics(topic.name())
                 .startFrom(start())
                 .commitManually()

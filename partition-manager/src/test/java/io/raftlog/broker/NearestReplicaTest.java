@@ -1,0 +1,114 @@
+package io.raftlog.broker;
+
+import static io.raftlog.broker.KafkaAccess.get;
+import static io.raftlog.broker.TestCluster.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftlog.protocol.v1.FetchPartition;
+import io.raftlog.protocol.v1.FetchRequest;
+import io.raftlog.protocol.v1.FetchedPartition;
+import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.tier.Slow;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Consumers with a rack, on three nodes in three racks (KIP-392). */
+@Slow("starts three nodes")
+class NearestReplicaTest {
+    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+    @Test
+    void aConsumerReadsFromTheFollowerInItsRackWhileThatOneRuns(@TempDir Path folder) throws Exception {
+        try (TestCluster nodes = new TestCluster(folder, 3).withKafka().withRacks("rack-1", "rack-2", "rack-3")) {
+            nodes.with(TestCluster.STEADY_LEADERS);
+            PartitionId id = nodes.start().createPartition(ORDERS.topic());
+            int leader = nodes.leaderOf(id);
+            int follower = leader % 3 + 1;
+            var kafka = new KafkaAccess(nodes);
+            try (KafkaProducer<String, String> producer = kafka.producer(leader, Map.of("transactional.id", "t"));
+                    KafkaConsumer<String, String> consumer = kafka.consumer(
+                            leader,
+                            Map.of(
+                                    "client.rack", "rack-" + follower,
+                                    "isolation.level", "read_committed",
+                                    "auto.offset.reset", "none"))) {
+                producer.initTransactions();
+                consumer.assign(List.of(ORDERS));
+                consumer.seek(ORDERS, 0);
+                eventually().pollInSameThread().until(() -> {
+                    consumer.poll(Duration.ofMillis(50));
+                    return preferredReadReplica(consumer) == follower;
+                });
+
+                producer.beginTransaction();
+                get(producer.send(new ProducerRecord<>(ORDERS.topic(), "aborted")));
+                producer.abortTransaction();
+                producer.beginTransaction();
+                producer.send(new ProducerRecord<>(ORDERS.topic(), "a"));
+                producer.commitTransaction();
+
+                assertThat(KafkaAccess.read(consumer, 1))
+                        .extracting(ConsumerRecord::value)
+                        .containsExactly("a");
+                eventually().untilAsserted(() -> {
+                    assertThat(fetch(nodes.client(leader), id, follower, false).getPreferredReadReplica())
+                            .isEqualTo(follower);
+                    assertThat(TestClient.read(fetch(nodes.client(follower), id, follower, false)
+                                    .getBatches()))
+                            .containsExactly("2=a");
+                    assertThat(TestClient.read(fetch(nodes.client(leader), id, follower, true)
+                                    .getBatches()))
+                            .containsExactly("2=a");
+                });
+
+                long end = nodes.endOffset(id);
+                consumer.seek(ORDERS, 1_000);
+                assertThatThrownBy(() -> KafkaAccess.read(consumer, 1)).isInstanceOf(OffsetOutOfRangeException.class);
+                consumer.seek(ORDERS, end);
+                eventually().pollInSameThread().until(() -> {
+                    consumer.poll(Duration.ofMillis(50));
+                    return preferredReadReplica(consumer) == follower;
+                });
+
+                nodes.stop(follower);
+                nodes.append(id, "b");
+
+                assertThat(KafkaAccess.read(consumer, 1))
+                        .extracting(ConsumerRecord::value)
+                        .containsExactly("b");
+            }
+        }
+    }
+
+    private static int preferredReadReplica(KafkaConsumer<?, ?> consumer) {
+        return consumer.metrics().values().stream()
+                .filter(metric -> metric.metricName().name().equals("preferred-read-replica"))
+                .mapToInt(metric -> ((Number) metric.metricValue()).intValue())
+                .findAny()
+                .orElse(-1);
+    }
+
+    private static FetchedPartition fetch(TestClient client, PartitionId id, int rackOfNode, boolean leaderOnly) {
+        return client.broker()
+                .fetch(FetchRequest.newBuilder()
+                        .setRack("rack-" + rackOfNode)
+                        .setMaxBytes(1 << 20)
+                        .addPartitions(FetchPartition.newBuilder()
+                                .setPartition(id)
+                                .setMaxBytes(1 << 20)
+                                .setLeaderOnly(leaderOnly))
+                        .build())
+                .getPartitions(0);
+    }
+}
