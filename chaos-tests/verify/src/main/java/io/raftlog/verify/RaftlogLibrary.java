@@ -38,14 +38,15 @@ import java.util.function.UnaryOperator;
  * @param transactionalSenders a factory for transactional producers from another library, if any. It is needed because
  *     raftlog's client supports transactions only for group members
  */
-public record RaftlogLibrary(ClientConfig config, Optional<Function<String, TransactionalSender>> transactionalSenders)
+public record RaftlogLibrary(
+        ClientConfig config, Optional<Function<String, TransactionalSender>> transactionalSenders, ConsumerRacks racks)
         implements ClientLibrary {
     private static final int REQUEST_TIMEOUT_SECONDS = 60;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-    /** Creates the library without transactional producers. */
+    /** Creates the library without transactional producers and racks. */
     public RaftlogLibrary(ClientConfig config) {
-        this(config, Optional.empty());
+        this(config, Optional.empty(), ConsumerRacks.NONE);
     }
 
     @Override
@@ -73,9 +74,12 @@ public record RaftlogLibrary(ClientConfig config, Optional<Function<String, Tran
 
     private RecordReader reader(UnaryOperator<ConsumerBuilder<byte[], byte[]>> settings) {
         RaftlogClient client = RaftlogClient.connect(config);
-        return new Reader(
-                client,
-                settings.apply(client.consumer(Serdes.bytes(), Serdes.bytes())).build());
+        return new Reader(client, settings.apply(consumer(client)).build());
+    }
+
+    private ConsumerBuilder<byte[], byte[]> consumer(RaftlogClient client) {
+        ConsumerBuilder<byte[], byte[]> builder = client.consumer(Serdes.bytes(), Serdes.bytes());
+        return racks.next().map(builder::rack).orElse(builder);
     }
 
     @Override
@@ -87,7 +91,7 @@ public record RaftlogLibrary(ClientConfig config, Optional<Function<String, Tran
             BooleanSupplier running)
             throws InterruptedException {
         try (RaftlogClient client = RaftlogClient.connect(config);
-                Subscription subscription = client.consumer(Serdes.bytes(), Serdes.bytes())
+                Subscription subscription = consumer(client)
                         .group(group)
                         .topics(topic)
                         .process(

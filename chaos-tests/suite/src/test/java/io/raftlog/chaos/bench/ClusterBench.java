@@ -8,6 +8,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.verify.ClientLibrary;
+import io.raftlog.verify.ConsumerRacks;
 import io.raftlog.verify.RaftlogLibrary;
 import io.raftlog.verify.WorkloadUser;
 import io.raftlog.verify.kafka.KafkaLibrary;
@@ -83,7 +84,7 @@ class ClusterBench {
         var kind = FailoverBench.Kind.valueOf(KIND.toUpperCase(Locale.ROOT));
         WorkloadUser user = WorkloadUser.create(cluster);
         ClientLibrary writers = CLIENT.equals("kafka")
-                ? new KafkaLibrary(cluster.kafkaServers(), "classic", user.kafkaConfig())
+                ? new KafkaLibrary(cluster.kafkaServers(), "classic", user.kafkaConfig(), ConsumerRacks.NONE)
                 : new RaftlogLibrary(user.clientConfig());
         FailoverResult result = new FailoverBench(
                         cluster, client, writers, topic, new FailoverBench.Plan(kind, RUNS, RATE, SETTLE))

@@ -10,6 +10,7 @@ import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.verify.ClientLibrary;
+import io.raftlog.verify.ConsumerRacks;
 import io.raftlog.verify.RaftlogLibrary;
 import io.raftlog.verify.ReportFolder;
 import io.raftlog.verify.UnhealthyClusterException;
@@ -81,7 +82,10 @@ public final class VerifyCommand extends Subcommand {
     @Nullable
     Integer nodes;
 
-    @Option(names = "--racks", paramLabel = "N", description = "Racks, which the nodes get in turn. Default: none.")
+    @Option(
+            names = "--racks",
+            paramLabel = "N",
+            description = "Racks, which the nodes and the consumers get in turn. Default: none.")
     int racks;
 
     @Option(
@@ -211,10 +215,13 @@ public final class VerifyCommand extends Subcommand {
                     : VerifyPlan.upgrade(workload, duration, folder, commandLine(runSeed));
             LocalCluster cluster = testbed.get().cluster();
             WorkloadUser user = WorkloadUser.create(cluster);
-            ClientLibrary kafka = new KafkaLibrary(cluster.kafkaServers(), groupProtocol(runSeed), user.kafkaConfig());
+            var consumerRacks = new ConsumerRacks(
+                    testbed.get().nodes().stream().map(cluster::rackOf).toList());
+            ClientLibrary kafka =
+                    new KafkaLibrary(cluster.kafkaServers(), groupProtocol(runSeed), user.kafkaConfig(), consumerRacks);
             ClientLibrary clients = client == WorkloadClient.KAFKA
                     ? kafka
-                    : new RaftlogLibrary(user.clientConfig(), kafka.transactionalSenders());
+                    : new RaftlogLibrary(user.clientConfig(), kafka.transactionalSenders(), consumerRacks);
             VerifyResult result = Verification.run(testbed.get(), clients, plan, progress());
             passed = result.passed();
             return result;
@@ -241,7 +248,7 @@ public final class VerifyCommand extends Subcommand {
             throw localClusterOnly("--secure");
         }
         ClientLibrary clients = client == WorkloadClient.KAFKA
-                ? new KafkaLibrary(bootstrapServers(), groupProtocol(runSeed), kafkaSettings())
+                ? new KafkaLibrary(bootstrapServers(), groupProtocol(runSeed), kafkaSettings(), ConsumerRacks.NONE)
                 : new RaftlogLibrary(clientConfig());
         String topic = "verify-" + runSeed + "-" + System.currentTimeMillis();
         VerifyPlan plan = new VerifyPlan(

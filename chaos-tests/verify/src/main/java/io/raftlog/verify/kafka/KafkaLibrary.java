@@ -6,6 +6,7 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.verify.Activity;
 import io.raftlog.verify.ClientLibrary;
 import io.raftlog.verify.ClusterHealth;
+import io.raftlog.verify.ConsumerRacks;
 import io.raftlog.verify.CopyWorkload;
 import io.raftlog.verify.Journal;
 import io.raftlog.verify.ReadRecord;
@@ -53,7 +54,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * @param groupProtocol {@code classic}, or {@code consumer} (KIP-848)
  * @param security the settings for TLS and the login
  */
-public record KafkaLibrary(String servers, String groupProtocol, Map<String, String> security)
+public record KafkaLibrary(String servers, String groupProtocol, Map<String, String> security, ConsumerRacks racks)
         implements ClientLibrary {
     private static final int REQUEST_TIMEOUT_SECONDS = 60;
 
@@ -65,9 +66,9 @@ public record KafkaLibrary(String servers, String groupProtocol, Map<String, Str
 
     private static final int READER_TIMEOUT_MS = 20_000;
 
-    /** Creates the library for a cluster without security. */
+    /** Creates the library for a cluster without security and racks. */
     public KafkaLibrary(String servers, String groupProtocol) {
-        this(servers, groupProtocol, Map.of());
+        this(servers, groupProtocol, Map.of(), ConsumerRacks.NONE);
     }
 
     /** Omits the security settings, which may contain a password. */
@@ -177,6 +178,7 @@ public record KafkaLibrary(String servers, String groupProtocol, Map<String, Str
         config.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
         config.put(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS);
         config.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, READER_TIMEOUT_MS / 2);
+        racks.next().ifPresent(rack -> config.put(ConsumerConfig.CLIENT_RACK_CONFIG, rack));
         config.putAll(settings);
         return new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     }

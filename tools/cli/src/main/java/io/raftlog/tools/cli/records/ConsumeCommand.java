@@ -127,11 +127,17 @@ public final class ConsumeCommand extends Subcommand {
     }
 
     private ConsumerBuilder<byte[], byte[]> consumer() throws Exception {
-        if (rack != null && rack.isEmpty()) {
+        if (rack == null) {
+            return client().consumer(Serdes.bytes(), Serdes.bytes());
+        } else if (rack.isEmpty()) {
             throw CommandFailure.usage("--rack is empty", "name a rack, or leave --rack out to read from the leaders");
         }
-        ConsumerBuilder<byte[], byte[]> builder = client().consumer(Serdes.bytes(), Serdes.bytes());
-        return rack == null ? builder : builder.rack(rack);
+        if (await(admin().describeCluster()).nodes().stream()
+                .noneMatch(node -> node.rack().equals(rack))) {
+            say("no node is in rack " + Names.shellWord(rack)
+                    + ", so the leaders are read; see the racks:  raftlog node list");
+        }
+        return client().consumer(Serdes.bytes(), Serdes.bytes()).rack(rack);
     }
 
     private ExitCode runInGroup(String groupId, RecordPrinter printer) throws Exception {
