@@ -13,6 +13,8 @@ import io.raftlog.broker.cluster.placement.HostedMetadataReplica;
 import io.raftlog.broker.cluster.placement.LevelRaiser;
 import io.raftlog.broker.cluster.placement.MembershipReports;
 import io.raftlog.broker.cluster.placement.MetadataReplica;
+import io.raftlog.broker.cluster.placement.MetadataRole;
+import io.raftlog.broker.cluster.placement.MetadataVoterStatus;
 import io.raftlog.broker.cluster.placement.MetadataVoters;
 import io.raftlog.broker.cluster.placement.PlannerTask;
 import io.raftlog.broker.cluster.placement.Registration;
@@ -57,6 +59,7 @@ final class BackgroundTasks implements AutoCloseable {
     private final Registration registration;
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
     private final PeriodicTask registrationTask;
+    private final PeriodicTask roleTask;
     private final PeriodicTask reconcileTask;
     private final PeriodicTask balancerTask;
     private final PeriodicTask diskSpaceTask;
@@ -81,8 +84,17 @@ final class BackgroundTasks implements AutoCloseable {
         this.security = node.security();
         this.readiness = serving.readiness();
         this.logs = logs;
-        this.registration = registration(node, storage, consensus, serving);
+        MetadataReplica replica = metadataReplica(config, storage, consensus);
+        MetadataRole role = node.resources()
+                .add(new MetadataRole(
+                        nodeId, storage.directory().directoryId(), replica, consensus.metadata(), consensus.voters()));
+        node.notices()
+                .add(
+                        new MetadataVoterStatus(nodeId, metadataGroupId, groups, images::latest, role::shouldVote)
+                                ::notices);
+        this.registration = registration(node, storage, consensus, serving, replica, role);
         this.registrationTask = node.tasks().create("registration", registration::attempt);
+        this.roleTask = node.tasks().create("metadata-role", () -> changeRole(role));
         ReplicaReconciler reconciler = new ReplicaReconciler(
                 nodeId,
                 metadataGroupId,
@@ -118,7 +130,13 @@ final class BackgroundTasks implements AutoCloseable {
                                 transfer,
                                 consensus.liveness()::mayLead)::run);
         MetadataVoters voters = new MetadataVoters(
-                nodeId, metadataGroupId, config.foundingNodes(), groups, consensus.reports()::report, transfer);
+                nodeId,
+                metadataGroupId,
+                config.foundingNodes(),
+                groups,
+                consensus.reports()::report,
+                transfer,
+                consensus.liveness()::mayLead);
         this.votersTask = node.tasks().create("metadata-voters", () -> voters.run(images.latest()));
         AddressCheck addresses = new AddressCheck(node, consensus, serving);
         CompletableFuture<Void> admitted = registration.outcome();
@@ -160,17 +178,26 @@ final class BackgroundTasks implements AutoCloseable {
                         .orElse(nodeId));
     }
 
-    private static Registration registration(NodeContext node, Storage storage, Consensus consensus, Serving serving)
-            throws NodeStartException {
-        Optional<Path> passwordFile = node.config().adminPasswordFile();
-        NodeConfig config = node.config();
+    private static MetadataReplica metadataReplica(NodeConfig config, Storage storage, Consensus consensus) {
         UUID metadataGroupId = consensus.metadata().groupId();
-        MetadataReplica replica = new MetadataReplica(
+        return new MetadataReplica(
                 config.nodeId(),
                 consensus.metadata().contacts(),
                 storage.directory().hasJoined(),
                 new HostedMetadataReplica(consensus.host(), storage.directory(), metadataGroupId, config),
                 other -> consensus.host().peers().probe(metadataGroupId, other));
+    }
+
+    private static Registration registration(
+            NodeContext node,
+            Storage storage,
+            Consensus consensus,
+            Serving serving,
+            MetadataReplica replica,
+            MetadataRole role)
+            throws NodeStartException {
+        Optional<Path> passwordFile = node.config().adminPasswordFile();
+        NodeConfig config = node.config();
         ReplicaCapacity capacity = ReplicaCapacity.now().atMost(config.storage().maxReplicas());
         LOG.info("this node can hold {} replicas; the limit is {}", capacity.replicas(), capacity.limit());
         return new Registration(
@@ -184,6 +211,7 @@ final class BackgroundTasks implements AutoCloseable {
                         config.rack()),
                 config.previousRack(),
                 replica,
+                role,
                 consensus.metadata(),
                 node.images(),
                 MetadataGroup.TIMEOUT,
@@ -221,6 +249,7 @@ final class BackgroundTasks implements AutoCloseable {
             clientPortCheckTask.wake();
         });
         registrationTask.wake();
+        roleTask.wake();
         portCheckTask.wake();
         noticeLogTask.wake();
         diskSpaceTask.wake();
@@ -245,6 +274,7 @@ final class BackgroundTasks implements AutoCloseable {
     @Override
     public void close() {
         registrationTask.interrupt();
+        roleTask.interrupt();
         portCheckTask.interrupt();
         clientPortCheckTask.interrupt();
         noticeLogTask.interrupt();
@@ -256,6 +286,15 @@ final class BackgroundTasks implements AutoCloseable {
         votersTask.interrupt();
         levelTask.interrupt();
         reconcileTask.close();
+    }
+
+    private Duration changeRole(MetadataRole role) throws InterruptedException {
+        CompletableFuture<Void> outcome = registration.outcome();
+        Duration delay = role.run(outcome.isDone() && !outcome.isCompletedExceptionally());
+        if (role.wasRemoved()) {
+            removed.completeExceptionally(registration.removed());
+        }
+        return delay;
     }
 
     private static void raise(MembershipReports reports, Command command) {

@@ -4,6 +4,9 @@ import io.raftlog.broker.api.QuorumHandler;
 import io.raftlog.broker.cluster.KnownNodes;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.NodeLevels;
+import io.raftlog.broker.cluster.feed.FeedReceiver;
+import io.raftlog.broker.cluster.feed.FeedSender;
+import io.raftlog.broker.cluster.feed.KnownVoters;
 import io.raftlog.broker.cluster.leadership.HostGroups;
 import io.raftlog.broker.cluster.leadership.HostReplicas;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
@@ -13,8 +16,8 @@ import io.raftlog.broker.cluster.liveness.MetadataFreshness;
 import io.raftlog.broker.cluster.liveness.RaftPortLinks;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.cluster.placement.MembershipReports;
-import io.raftlog.broker.cluster.placement.MetadataVoterStatus;
 import io.raftlog.broker.cluster.placement.QuarantinedReplicas;
+import io.raftlog.broker.cluster.placement.VoterQueries;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.GroupNames;
@@ -33,12 +36,11 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.seed.SeedOffers;
 import io.raftlog.partition.seed.SeedUnavailableException;
 import io.raftlog.raft.PeerPort;
-import io.raftlog.raft.RaftGroupMembership;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Set;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -59,6 +61,7 @@ record Consensus(
         RaftHost host,
         RaftGroups groups,
         HostedMetadataGroup metadata,
+        VoterQueries voters,
         MembershipReports reports,
         MetadataFreshness freshness,
         QuarantinedReplicas quarantined,
@@ -74,7 +77,9 @@ record Consensus(
         storage.directory().requireOwnGroups(metadataGroupId);
         GroupNames.LOG.setMetadataGroup(metadataGroupId);
         images.listen(GroupNames.LOG::update);
-        RaftHost host = startRaft(node, storage, metadataGroupId, leadership);
+        // The state machine is replaced whenever this node gets a new replica of the metadata.
+        var machine = new AtomicReference<@Nullable MetadataStateMachine>();
+        RaftHost host = startRaft(node, storage, metadataGroupId, leadership, machine);
         MetadataFreshness freshness =
                 new MetadataFreshness(() -> images.latest().version(), System::nanoTime);
         Liveness liveness = watchPeers(node, host, metadataGroupId, freshness);
@@ -84,32 +89,39 @@ record Consensus(
                 config.nodeId(), storage.directory().raft(), metadataGroupId, groups, images::latest);
         node.notices().add(quarantined::notices);
         node.notices().add(() -> NodeNotices.staleMetadata(config.nodeId(), freshness));
-        node.notices().add(new MetadataVoterStatus(config.nodeId(), metadataGroupId, groups, images::latest)::notices);
+        PeerPort port = host.peers().port();
+        var known = new KnownVoters(new LocalDisk(), storage.directory().root());
         HostedMetadataGroup metadata = new HostedMetadataGroup(
                 host,
                 metadataGroupId,
                 storage.generation().contacts(config.foundingNodes()),
-                images::latest,
+                images,
+                known,
+                node.resources().add(new FeedReceiver(config.nodeId(), port, images, known, liveness::suspects)),
                 MetadataGroup.TIMEOUT);
+        var voters = new VoterQueries(config.nodeId(), metadata, liveness::mayLead);
+        node.resources().add(voters.serve());
+        var feed = new FeedSender(
+                () -> Optional.ofNullable(machine.get()).filter(open -> metadata.hasVoter(config.nodeId())),
+                metadata::replicaLeaderId);
+        node.resources().add(port.serveStreams(FeedSender.METHOD, feed));
         return new Consensus(
                 host,
                 groups,
                 metadata,
+                voters,
                 new MembershipReports(metadata, images),
                 freshness,
                 quarantined,
                 liveness,
-                new MajorityContact(
-                        config.nodeId(),
-                        () -> groups.membership(metadataGroupId)
-                                .map(RaftGroupMembership::voters)
-                                .orElse(Set.of()),
-                        liveness::peers),
+                new MajorityContact(config.nodeId(), metadata::voters, liveness::peers),
                 new NodeLevels(id -> id == config.nodeId() ? Format.NEWEST_LEVEL : liveness.newestLevel(id)),
                 new QuorumHandler(
                         () -> groups.status(metadataGroupId),
                         () -> groups.membership(metadataGroupId),
-                        host.peers().port()));
+                        metadata::leaderId,
+                        voters::observers,
+                        port));
     }
 
     private static Liveness watchPeers(
@@ -133,6 +145,7 @@ record Consensus(
                                 .isPresent()));
         Consumer<MetadataImage> watch = image -> {
             image.nodes().forEach((id, known) -> port.addNode(new RaftMember(id, known.raftAddress())));
+            node.budgets().admitPeers(image.nodes().size() - 1);
             liveness.watch(image.nodes().keySet());
         };
         node.images().listen(watch);
@@ -141,11 +154,13 @@ record Consensus(
     }
 
     private static RaftHost startRaft(
-            NodeContext node, Storage storage, UUID metadataGroupId, MetadataLeadership leadership)
+            NodeContext node,
+            Storage storage,
+            UUID metadataGroupId,
+            MetadataLeadership leadership,
+            AtomicReference<@Nullable MetadataStateMachine> metadata)
             throws NodeStartException {
         NodeConfig config = node.config();
-        // The state machine is replaced if this node's replica of the metadata is rebuilt.
-        var metadata = new AtomicReference<@Nullable MetadataStateMachine>();
         RaftHost host = Listeners.raft(
                 new RaftHost.Config(
                         config.nodeId(),

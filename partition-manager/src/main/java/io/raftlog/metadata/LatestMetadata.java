@@ -1,18 +1,24 @@
 package io.raftlog.metadata;
 
 import io.raftlog.metadata.transaction.Transactions;
+import io.raftlog.metadata.v1.Command;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * Holds this node's latest metadata image and transaction state. The metadata state machine publishes them, and all
- * other components read them here.
+ * Holds this node's latest metadata image and transaction state. The node's replica of the metadata group or its copy as
+ * an observer publishes them, and all other components read them here.
+ *
+ * <p>Both exist while the node changes its role. Whichever has applied the later Raft entry is published, so readers
+ * never see an older state after a newer one. "The apply thread" is the thread of either.
  *
  * <p>Thread-safe.
  */
@@ -25,6 +31,16 @@ public final class LatestMetadata {
     private long announced;
 
     private volatile Transactions transactions = new Transactions(List.of());
+
+    private record IndexWaiter(long index, CompletableFuture<Void> reached) {}
+
+    private final Queue<IndexWaiter> indexWaiters = new ConcurrentLinkedQueue<>();
+
+    /** Also held while a command is applied, because readers see the published transactions as they change. */
+    private final Object publishing = new Object();
+
+    /** The index of the last Raft entry that is published. Written under {@link #publishing}. */
+    private volatile long index = -1;
 
     public MetadataImage latest() {
         return latest;
@@ -43,6 +59,67 @@ public final class LatestMetadata {
     /** Registers a listener for transaction changes. It is called on the apply thread and must not block. */
     public void listenToTransactions(Runnable listener) {
         transactionListeners.add(listener);
+    }
+
+    /** The index of a Raft entry that includes all that readers have seen; -1 if nothing is published yet. */
+    public long index() {
+        synchronized (publishing) {
+            return index;
+        }
+    }
+
+    /** Like {@link #atLeast}, but waits for a Raft index, and so also for changes of transactions. */
+    public CompletableFuture<Void> atIndex(long atLeast) {
+        var waiter = new IndexWaiter(atLeast, new CompletableFuture<>());
+        indexWaiters.add(waiter);
+        waiter.reached().whenComplete((done, failure) -> indexWaiters.remove(waiter));
+        if (index >= atLeast) {
+            waiter.reached().complete(null);
+        }
+        return waiter.reached();
+    }
+
+    /** Applies the command of a Raft entry, and publishes the result unless a later entry is published. */
+    MetadataReply apply(long entryIndex, MetadataState state, Command command) {
+        synchronized (publishing) {
+            MetadataReply reply = state.apply(command);
+            offer(entryIndex, state, reply instanceof MetadataReply.Transactions);
+            return reply;
+        }
+    }
+
+    /** Publishes the state after a Raft entry, unless a later entry is published. */
+    void offer(long entryIndex, MetadataState state) {
+        synchronized (publishing) {
+            offer(entryIndex, state, false);
+        }
+    }
+
+    private void offer(long entryIndex, MetadataState state, boolean transactionsChanged) {
+        if (isAhead(entryIndex)) {
+            return;
+        }
+        // Publish the image first, so that a thread that sees a transaction also sees the cluster level that enables
+        // transactions.
+        boolean imageChanged = state.image().version() != latest.version();
+        if (imageChanged) {
+            publish(state.image());
+        }
+        // Also publish the transactions when the image has changed, because deleting a topic can complete transactions
+        // that producers are waiting for.
+        if (imageChanged || transactionsChanged || state.transactions() != transactions) {
+            publish(state.transactions());
+        }
+        index = entryIndex;
+        for (IndexWaiter waiter : indexWaiters) {
+            if (waiter.index() <= entryIndex) {
+                waiter.reached().complete(null);
+            }
+        }
+    }
+
+    private boolean isAhead(long entryIndex) {
+        return index > entryIndex;
     }
 
     void publish(Transactions changed) {

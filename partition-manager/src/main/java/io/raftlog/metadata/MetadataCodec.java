@@ -180,14 +180,31 @@ public final class MetadataCodec {
         return builder.build().toByteString().asReadOnlyByteBuffer();
     }
 
-    /** Throws {@link IllegalStateException} for a reply that this version does not understand. */
-    public static MetadataReply decodeReply(ByteBuffer bytes) {
-        Reply reply;
+    static ByteBuffer encodeBarrierReply(long version, long changedIndex) {
+        return Reply.newBuilder()
+                .setDone(Done.newBuilder().setVersion(version))
+                .setChangedIndex(changedIndex)
+                .build()
+                .toByteString()
+                .asReadOnlyByteBuffer();
+    }
+
+    /** Returns the index of the last Raft entry that changed anything before the barrier with this reply. */
+    public static long changedIndexOf(ByteBuffer barrierReply) {
+        return parseReply(barrierReply).getChangedIndex();
+    }
+
+    private static Reply parseReply(ByteBuffer bytes) {
         try {
-            reply = Reply.parseFrom(bytes.duplicate());
+            return Reply.parseFrom(bytes.duplicate());
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("not a reply of the metadata group", e);
         }
+    }
+
+    /** Throws {@link IllegalStateException} for a reply that this version does not understand. */
+    public static MetadataReply decodeReply(ByteBuffer bytes) {
+        Reply reply = parseReply(bytes);
         return switch (reply.getReplyCase()) {
             case DONE -> new MetadataReply.Done(reply.getDone().getVersion());
             case PRODUCER_IDS ->

@@ -23,11 +23,11 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Thread-safe.
  */
-final class MetadataSeed implements Closeable {
+public final class MetadataSeed implements Closeable {
     private final MetadataSnapshotFile file;
     private final ReplicaSeeding seeding;
 
-    MetadataSeed(UUID groupId, MetadataSnapshotFile file, SeedSource source) throws IOException {
+    public MetadataSeed(UUID groupId, MetadataSnapshotFile file, SeedSource source) throws IOException {
         this.file = file;
         this.seeding = new ReplicaSeeding(
                 groupId,
@@ -41,12 +41,16 @@ final class MetadataSeed implements Closeable {
     }
 
     /** See {@link ReplicaSeeding#ready}. */
-    Optional<EntryPosition> ready(List<Integer> nodeIds, long atLeastIndex) {
+    public Optional<EntryPosition> ready(List<Integer> nodeIds, long atLeastIndex) {
         return seeding.ready(nodeIds, atLeastIndex);
     }
 
-    /** Durably replaces this node's snapshot with the complete seed, and returns the new snapshot. */
-    MetadataSnapshot install() throws IOException {
+    /** Durably replaces this node's snapshot with the complete seed, and returns the seed's last entry. */
+    public EntryPosition install() throws IOException {
+        return installSnapshot().applied();
+    }
+
+    MetadataSnapshot installSnapshot() throws IOException {
         MetadataSnapshot snapshot = read(seeding.incoming());
         file.writeSeed(snapshot);
         seeding.discard();

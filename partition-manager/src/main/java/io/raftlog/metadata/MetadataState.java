@@ -68,6 +68,10 @@ public final class MetadataState {
         return groupLog.image();
     }
 
+    long groupLogEpoch() {
+        return groupLog.epoch();
+    }
+
     /** Returns the transactions. They are not part of the image, because they change too often. */
     Transactions transactions() {
         return transactions;

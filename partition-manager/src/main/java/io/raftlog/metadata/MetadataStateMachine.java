@@ -1,5 +1,9 @@
 package io.raftlog.metadata;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.FeedEntry;
 import io.raftlog.partition.seed.SeedContent;
 import io.raftlog.partition.seed.SeedSource;
 import io.raftlog.partition.seed.SeedUnavailableException;
@@ -23,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; changed only by the apply thread of the metadata group.
  */
 public final class MetadataStateMachine implements ReplicatedStateMachine {
+    /** In a cluster of at most this size all nodes vote, so no commands are kept for observers. */
+    public static final int MAX_NODES_WITHOUT_OBSERVERS = 3;
+
+    private final FeedLog feed = new FeedLog();
     private final LatestMetadata images;
     private final @Nullable MetadataSnapshotFile file;
     private final @Nullable MetadataSeed seed;
@@ -86,12 +94,12 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     public void opened(RaftGroupHandle group) {
         this.group = group;
         groupLog = new ReplicatedGroupLog(group, this::groupLogImage);
-        if (restored.isPresent()) {
-            // Publish the image first, so that a thread that sees a transaction also sees the cluster level that
-            // enables transactions.
-            images.publish(state.image());
-            images.publish(state.transactions());
-        }
+        restored.ifPresent(this::publishRestored);
+    }
+
+    private void publishRestored(EntryPosition position) {
+        images.offer(position.index(), state);
+        feed.reset(position.index());
     }
 
     @Override
@@ -116,29 +124,61 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
             return ByteBuffer.allocate(0);
         }
         long before = state.image().version();
-        MetadataReply reply = state.apply(MetadataCodec.decodeCommand(command));
+        Command decoded = MetadataCodec.decodeCommand(command);
+        MetadataReply reply = images.apply(position.index(), state, decoded);
         applied = position;
-        boolean changed = state.image().version() != before;
-        if (changed) {
-            images.publish(state.image());
+        RaftGroupHandle members = group;
+        if (members != null && (state.image().version() != before || reply instanceof MetadataReply.Transactions)) {
+            members.announceCommit(position.index()); // Requests on other nodes wait for this change.
         }
-        // Also publish the transactions when the image has changed, because deleting a topic can complete transactions
-        // that producers are waiting for.
-        if (changed || reply instanceof MetadataReply.Transactions) {
-            images.publish(state.transactions());
-            RaftGroupHandle members = group;
-            if (members != null) {
-                members.announceCommit(position.index()); // Requests on other nodes wait for this change.
-            }
+        addToFeed(position.index(), decoded, command);
+        return decoded.hasBarrier()
+                ? MetadataCodec.encodeBarrierReply(before, feed.changedIndex())
+                : MetadataCodec.encodeReply(reply);
+    }
+
+    private void addToFeed(long index, Command decoded, ByteBuffer command) {
+        if (!FeedLog.carries(decoded)) {
+            feed.skip(index);
+        } else if (state.image().nodes().size() <= MAX_NODES_WITHOUT_OBSERVERS) {
+            feed.reset(index);
+        } else {
+            feed.add(FeedEntry.newBuilder()
+                    .setIndex(index)
+                    .setCommand(ByteString.copyFrom(command.duplicate()))
+                    .setVersion(state.image().version())
+                    .build());
         }
-        return MetadataCodec.encodeReply(reply);
     }
 
     @Override
     public synchronized void passed(EntryPosition position) {
         if (!isApplied(position)) {
             applied = position;
+            feed.announce(position.index());
         }
+    }
+
+    /** The recent commands, for observers. */
+    public FeedLog feed() {
+        return feed;
+    }
+
+    /** Returns the state for {@link MetadataCopy#install}; empty if no entry was applied yet. */
+    public Optional<ByteString> observerState() {
+        MetadataSnapshot snapshot;
+        synchronized (this) {
+            if (applied == null) {
+                return Optional.empty();
+            }
+            snapshot = new MetadataSnapshot(
+                    applied,
+                    state.image(),
+                    new GroupLogImage(state.groupLogEpoch(), 0, List.of()),
+                    state.transactions().all(),
+                    state.transactionSenders());
+        }
+        return Optional.of(UnsafeByteOperations.unsafeWrap(MetadataSnapshotCodec.encode(snapshot)));
     }
 
     private boolean isApplied(EntryPosition position) {
@@ -179,7 +219,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         MetadataSnapshot installed;
         try {
             installed = Objects.requireNonNull(seed, "this state machine has no snapshots")
-                    .install();
+                    .installSnapshot();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -187,8 +227,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         applied = installed.applied();
         restored = Optional.of(installed.applied());
         seeded = true;
-        images.publish(installed.image());
-        images.publish(state.transactions());
+        publishRestored(installed.applied());
     }
 
     @Override

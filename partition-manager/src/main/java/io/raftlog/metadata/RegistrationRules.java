@@ -13,10 +13,10 @@ import io.raftlog.protocol.Refusal;
  */
 final class RegistrationRules {
     /**
-     * The maximum cluster size. Every node is a voter of the metadata group, and more than five voters would slow it
-     * down for little gain.
+     * The maximum cluster size. Every node exchanges heartbeats with every other one, which costs a thread and a connection
+     * for each.
      */
-    static final int MAX_NODES = 5;
+    static final int MAX_NODES = 200;
 
     private final MetadataDraft draft;
     private final ReplicaMoves moves;

@@ -11,8 +11,8 @@ import java.util.Map;
  * <p>Confined to the apply thread of the metadata group.
  */
 final class TransactionSenders {
-    /** The number of senders that are remembered. A node is a new sender after each restart. */
-    private static final int MAX_SENDERS = 50;
+    /** The number of senders that are remembered. Every node is one, and a new one after each restart. */
+    private static final int MAX_SENDERS = 1_000;
 
     /** The highest sequence number of each sender, in least-recently-used order. */
     private final Map<Long, Long> last;

@@ -75,11 +75,13 @@ class HostileCallersTest extends AttackedNode {
         for (int i = 0; i < 30; i++) {
             byte[] noise = new byte[i];
             random.nextBytes(noise);
-            for (String method : List.of("pre-votes", "leader-queries", "describe-quorum", "ping", "unknown")) {
+            for (String method :
+                    List.of("pre-votes", "leader-queries", "describe-quorum", "metadata-voters", "ping", "unknown")) {
                 byte[] name = concat(new byte[] {(byte) method.length()}, method.getBytes(US_ASCII));
                 sendToRaftPort(raftFrame(call, concat(name, noise)), raftFrame(call, noise));
             }
-            for (String method : List.of("heartbeats", "partition-seeds", "metadata-seeds", "unknown")) {
+            for (String method :
+                    List.of("heartbeats", "partition-seeds", "metadata-seeds", "metadata-feed", "unknown")) {
                 sendToRaftPort(raftFrame(stream, method.getBytes(US_ASCII)), raftFrame(message, noise));
             }
         }

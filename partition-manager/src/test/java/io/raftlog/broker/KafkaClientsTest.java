@@ -239,8 +239,13 @@ class KafkaClientsTest {
                                     .isPositive()
                                     .isEqualTo(quorum.highWatermark()))
                             .extracting(ReplicaState::replicaId)
-                            .containsExactly(1, 2, 3, 4)
+                            .hasSize(3)
                             .contains(quorum.leaderId());
+                    assertThat(quorum.observers())
+                            .singleElement()
+                            .returns(quorum.highWatermark(), ReplicaState::logEndOffset)
+                            .matches(observer -> quorum.currentVoters().stream()
+                                    .noneMatch(voter -> voter.replicaId() == observer.replicaId()));
                 });
             }
         }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class TransactionSendersTest {
     private static final long PRODUCER = 17;
-    private static final int MAX_SENDERS = 50;
+    private static final int MAX_SENDERS = 1_000;
 
     private MetadataFixture metadata = new MetadataFixture();
     private long number;

@@ -42,11 +42,14 @@ public record NodeBudgets(
     private static final long PEER_CONNECTION_BYTES = 192 << 10;
     private static final long HTTP_CONNECTION_BYTES = 16 << 10;
 
-    /**
-     * The Raft port must fit three connections from every other node, plus one for each seed (replica copy) in
-     * progress.
-     */
-    private static final int MIN_PEER_CONNECTIONS = 32;
+    /** Each other node connects for Raft's messages, for calls, for heartbeats, and perhaps for the metadata feed. */
+    private static final int CONNECTIONS_PER_PEER = 4;
+
+    /** The room for seeds (replica copies) in progress, and for probes. */
+    private static final int SPARE_PEER_CONNECTIONS = 16;
+
+    /** The Raft port fits a cluster of five nodes from the start; see {@link #admitPeers}. */
+    private static final int MIN_PEER_CONNECTIONS = 4 * CONNECTIONS_PER_PEER + SPARE_PEER_CONNECTIONS;
 
     /** The connections of the Raft port are capped because each one has a thread. */
     private static final int MAX_PEER_CONNECTIONS = 1_024;
@@ -121,6 +124,15 @@ public record NodeBudgets(
 
     private static SlotPool slots(String name, long limit, int limitPerAddress) {
         return new SlotPool(name, Math.toIntExact(limit), limitPerAddress, System::nanoTime);
+    }
+
+    /**
+     * Makes room on the Raft port for this many other nodes, even beyond the port's heap share. A lower limit would
+     * evict heartbeat streams, and so cause elections.
+     */
+    public void admitPeers(int peers) {
+        peerConnections.raiseLimit(
+                Math.min(MAX_PEER_CONNECTIONS, peers * CONNECTIONS_PER_PEER + SPARE_PEER_CONNECTIONS));
     }
 
     public Map<HeapShare, MemoryPool> memoryPools() {

@@ -53,12 +53,12 @@ public final class SlotPool {
     }
 
     private final String name;
-    private final int limit;
     private final int limitPerAddress;
     private final LongSupplier nanoTime;
     private final Set<Slot> slots = new LinkedHashSet<>();
     private final Map<Object, Count> byAddress = new HashMap<>();
     private final Map<Object, Count> byOwner = new HashMap<>();
+    private volatile int limit;
     private long admissions;
     private long evictions;
     private long refusals;
@@ -274,6 +274,11 @@ public final class SlotPool {
 
     public int limit() {
         return limit;
+    }
+
+    /** Raises the limit, unless it is already as high. */
+    synchronized void raiseLimit(int to) {
+        limit = Math.max(limit, to);
     }
 
     public synchronized Usage usage() {

@@ -12,8 +12,10 @@ import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataCodec;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.v1.Command;
+import io.raftlog.metadata.v1.FeedRequest;
 import io.raftlog.metadata.v1.RecoveryOrder;
 import io.raftlog.metadata.v1.SurveyRequest;
+import io.raftlog.metadata.v1.VoterQuery;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.peer.v1.LeaderQuery;
 import io.raftlog.peer.v1.Ping;
@@ -61,7 +63,7 @@ final class PeerGrammar {
                 call("recovery-survey", SurveyRequest.getDescriptor()),
                 call("recovery-order", RecoveryOrder.getDescriptor()),
                 call("recovery-confirm", RecoveryOrder.getDescriptor())));
-        for (String method : List.of("heartbeats", "partition-seeds", "metadata-seeds")) {
+        for (String method : List.of("heartbeats", "partition-seeds", "metadata-seeds", "metadata-feed")) {
             templates.add(new Template(
                     "STREAM " + method,
                     List.of(),
@@ -71,6 +73,11 @@ final class PeerGrammar {
         templates.add(seedMessage("metadata-seeds", Variables.METADATA_GROUP, List.of()));
         templates.add(seedMessage("partition-seeds", Variables.PARTITION_GROUP, List.of("MESSAGE partition-seeds")));
         templates.add(seedMessage("metadata-seeds", Variables.METADATA_GROUP, List.of("MESSAGE metadata-seeds")));
+        templates.add(new Template(
+                "MESSAGE metadata-feed",
+                List.of("STREAM metadata-feed"),
+                choices -> Inputs.named(
+                        "MESSAGE", new ProtoGenerator(choices, field -> null).generate(FeedRequest.getDescriptor()))));
         templates.add(proposal("PROPOSE", List.of("create_topic", "change_transactions"), PeerGrammar::command));
         for (String command : List.of("create_topic", "change_transactions")) {
             FieldDescriptor field = Command.getDescriptor().findFieldByName(command);
@@ -83,6 +90,7 @@ final class PeerGrammar {
         }
         templates.add(call("await-metadata", Int64Value.getDescriptor()));
         templates.add(call("security-status", Empty.getDescriptor()));
+        templates.add(call("metadata-voters", VoterQuery.getDescriptor()));
         return templates;
     }
 

@@ -397,7 +397,12 @@ final class Mutants {
                             "success: true")));
 
     static final List<Mutant> ALL = Stream.of(
-                    OTHERS, TransactionMutants.ALL, KafkaPortMutants.ALL, FollowerReadMutants.ALL, SecurityMutants.ALL)
+                    OTHERS,
+                    TransactionMutants.ALL,
+                    FeedMutants.ALL,
+                    KafkaPortMutants.ALL,
+                    FollowerReadMutants.ALL,
+                    SecurityMutants.ALL)
             .flatMap(List::stream)
             .toList();
 

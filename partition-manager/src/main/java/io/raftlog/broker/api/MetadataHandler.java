@@ -23,6 +23,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -145,9 +146,10 @@ public final class MetadataHandler {
                 .setMetadataLeaderId(leaderId())
                 .setMetadataVersion(image.version())
                 .addAllMoves(view.filterMoves(MembershipHandler.moves(image)));
+        Set<Integer> voters = metadata.voters();
         for (RegisteredNode node : image.nodes().values()) {
             response.addNodes(node(node.nodeId(), node.clientAddress())
-                    .setVoter(true)
+                    .setVoter(voters.contains(node.nodeId()))
                     .setRack(node.rack())
                     .setState(
                             switch (image.membership().state(node.nodeId())) {

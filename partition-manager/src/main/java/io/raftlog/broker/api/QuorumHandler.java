@@ -6,11 +6,13 @@ import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftGroupMembership;
 import io.raftlog.raft.RaftGroupStatus;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -20,9 +22,15 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  *
  * @param status the status of this node's metadata replica; empty while the node has no replica
+ * @param leaderId the leader of the metadata group; 0 if unknown
+ * @param observers the progress of the observers, relative to a commit index
  */
 public record QuorumHandler(
-        Supplier<Optional<RaftGroupStatus>> status, Supplier<Optional<RaftGroupMembership>> membership, PeerPort port) {
+        Supplier<Optional<RaftGroupStatus>> status,
+        Supplier<Optional<RaftGroupMembership>> membership,
+        IntSupplier leaderId,
+        LongFunction<List<RaftGroupStatus.Follower>> observers,
+        PeerPort port) {
     private static final PeerPort.Method<Empty, MetadataQuorum> METHOD =
             new PeerPort.Method<>("describe-quorum", Empty.parser(), MetadataQuorum.parser());
 
@@ -35,10 +43,11 @@ public record QuorumHandler(
 
     /** Returns the leader's view of the quorum; empty if no leader is known, or the leader does not respond. */
     public CompletableFuture<Optional<MetadataQuorum>> handle() {
-        return status.get()
-                .filter(group -> !group.leader() && group.leaderId() != 0)
-                .map(group -> port.call(group.leaderId(), METHOD, Empty.getDefaultInstance(), CALL_TIMEOUT))
-                .orElseGet(() -> CompletableFuture.completedFuture(local()))
+        int leader = leaderId.getAsInt();
+        boolean leads = status.get().filter(RaftGroupStatus::leader).isPresent();
+        return (leads || leader == 0
+                        ? CompletableFuture.completedFuture(local())
+                        : port.call(leader, METHOD, Empty.getDefaultInstance(), CALL_TIMEOUT))
                 .handle((quorum, failure) -> Optional.ofNullable(quorum).filter(known -> known.getLeaderId() != 0));
     }
 
@@ -49,20 +58,19 @@ public record QuorumHandler(
     private MetadataQuorum local() {
         MetadataQuorum.Builder quorum = MetadataQuorum.newBuilder();
         status.get().filter(RaftGroupStatus::leader).ifPresent(group -> {
-            List<MetadataQuorum.Replica> replicas = new ArrayList<>();
-            replicas.add(MetadataQuorum.Replica.newBuilder()
-                    .setNodeId(group.leaderId())
-                    .setVoter(true)
-                    .build());
-            group.followers().forEach(follower -> replicas.add(replica(follower, true)));
+            // A node that has recently changed its role is listed in its later one.
+            Map<Integer, MetadataQuorum.Replica> replicas = new TreeMap<>();
+            observers.apply(group.commitIndex()).forEach(it -> replicas.put(it.nodeId(), replica(it, false)));
             membership
                     .get()
-                    .ifPresent(members -> members.joining().forEach(joining -> replicas.add(replica(joining, false))));
-            replicas.sort(Comparator.comparingInt(MetadataQuorum.Replica::getNodeId));
+                    .ifPresent(members ->
+                            members.joining().forEach(it -> replicas.put(it.nodeId(), replica(it, false))));
+            group.followers().forEach(it -> replicas.put(it.nodeId(), replica(it, true)));
+            replicas.put(group.leaderId(), replica(new RaftGroupStatus.Follower(group.leaderId(), 0, 0), true));
             quorum.setLeaderId(group.leaderId())
                     .setTerm(group.term())
                     .setHighWatermark(group.commitIndex() + 1)
-                    .addAllReplicas(replicas);
+                    .addAllReplicas(replicas.values());
         });
         return quorum.build();
     }

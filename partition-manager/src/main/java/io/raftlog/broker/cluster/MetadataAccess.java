@@ -88,6 +88,11 @@ public final class MetadataAccess {
         return group.leaderId();
     }
 
+    /** The voters of the metadata group; empty if unknown. */
+    public Set<Integer> voters() {
+        return group.voters();
+    }
+
     /**
      * Returns an image that includes every change committed before this call. Concurrent callers share one barrier
      * entry in the Raft log.

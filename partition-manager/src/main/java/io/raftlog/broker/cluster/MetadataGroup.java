@@ -3,6 +3,7 @@ package io.raftlog.broker.cluster;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.v1.Command;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -22,4 +23,9 @@ public interface MetadataGroup {
 
     /** Returns the node id of the leader, or 0 if the leader is unknown. */
     int leaderId();
+
+    /** Returns the voters as far as this node knows them; empty if it does not. */
+    default Set<Integer> voters() {
+        return Set.of();
+    }
 }

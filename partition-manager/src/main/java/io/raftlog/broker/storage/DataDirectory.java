@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * halted             why the node halted the last times
  * founded            exists if this node was a founding member of the metadata group
  * joined             exists if this node was added to the metadata group later, or again
+ * observer           exists while this node has no replica of the metadata group, and the cluster knows that
+ * voters             the addresses of the metadata group's voters; exists if this node was ever an observer
  * new-replicas       the replicas of new partitions that were opened, see {@link NewReplicas}
  * generation         exists after a recovery from a lost majority, see {@link Generation}
  * fenced             exists if the cluster was recovered without this node
@@ -53,6 +55,7 @@ import org.jspecify.annotations.Nullable;
 public final class DataDirectory implements AutoCloseable {
     private static final String FOUNDED = "founded";
     private static final String JOINED = "joined";
+    private static final String OBSERVER = "observer";
     private static final String METADATA = "metadata";
     private static final String ABANDONED = "abandoned";
 
@@ -134,6 +137,24 @@ public final class DataDirectory implements AutoCloseable {
         mark(JOINED);
     }
 
+    /** Whether this node has no replica of the metadata group on purpose. Otherwise a missing replica is lost. */
+    public boolean isObserver() {
+        return Files.exists(root.resolve(OBSERVER));
+    }
+
+    public void markObserver() throws IOException {
+        if (!isObserver()) {
+            markJoined();
+            mark(OBSERVER);
+        }
+    }
+
+    /** Must be called before a replica of the metadata group is created. */
+    public void unmarkObserver() throws IOException {
+        Files.deleteIfExists(root.resolve(OBSERVER));
+        sync(root);
+    }
+
     /** Whether this node has opened the metadata group as a founding member. */
     public boolean hasFounded() {
         return Files.exists(root.resolve(FOUNDED));
@@ -163,7 +184,7 @@ public final class DataDirectory implements AutoCloseable {
         return files != null && files.length > 0;
     }
 
-    /** Whether this node has ever opened the metadata group, which a node opens before any other Raft group. */
+    /** Whether this node has ever opened or observed the metadata group, which it does before it opens a partition. */
     public boolean hasData() {
         return hasData(root);
     }

@@ -217,7 +217,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         (lost, apply) ->
                                 RequestException.invalid("nothing is lost").toFuture()),
                 status,
-                new QuorumHandler(Optional::empty, Optional::empty, PeerPorts.DISCONNECTED),
+                new QuorumHandler(
+                        Optional::empty, Optional::empty, () -> 0, index -> List.of(), PeerPorts.DISCONNECTED),
                 new GroupHandler(NODE, groups, transactions, metadata, leaderQueries, GROUP_SETTINGS, () -> 0),
                 new TransactionHandler(transactions, () -> groups.epoch(), metadata, clock),
                 new SecurityHandler(

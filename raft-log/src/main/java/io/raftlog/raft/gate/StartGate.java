@@ -11,6 +11,7 @@ import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.CleanShutdown.GroupState;
 import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
+import io.raftlog.raft.workaround.Vote;
 import io.raftlog.raft.workaround.VoteBackup;
 import io.raftlog.raft.workaround.VoteBackupContent;
 import io.raftlog.raft.workaround.VoteFiles;
@@ -229,6 +230,17 @@ public final class StartGate implements AutoCloseable {
         for (RepairStep step : ForcedEntries.plan(disk, scan, checkpoint, term, entries)) {
             step.apply(disk);
         }
+        VoteBackup.open(disk, log(groupId));
+    }
+
+    /** Durably creates an empty Raft log whose replica begins in the given term, without a vote. */
+    public void create(UUID groupId, long term) throws IOException {
+        if (Files.exists(log(groupId))) {
+            throw new IOException("group " + groupId + " already has a Raft log");
+        }
+        Path vote = VoteFiles.vote(VoteFiles.current(log(groupId)));
+        new RepairStep.Replace(vote, new Vote(term, "").raftMeta()).apply(disk);
+        cleanlyStopped.remove(groupId);
         VoteBackup.open(disk, log(groupId));
     }
 

@@ -141,6 +141,11 @@ final class GatedGroups implements AutoCloseable {
         gate.append(groupId, checkpoint, term, entries);
     }
 
+    /** See {@link StartGate#create}. */
+    synchronized void create(UUID groupId, long term) throws IOException {
+        gate.create(groupId, term);
+    }
+
     synchronized void quarantine(UUID groupId, String reason) throws IOException {
         if (!gate.quarantined().containsKey(groupId)) {
             gate.quarantine(groupId, reason);

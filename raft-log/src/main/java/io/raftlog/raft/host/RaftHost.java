@@ -284,6 +284,16 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * Like {@link #joinGroup}, for a new replica whose state machine restores a seed. The replica begins in the term of
+     * the seed's last entry, so it follows no leader of an earlier term.
+     */
+    public void joinGroupFromSeed(UUID groupId, long term, List<RaftMember> voters, NodeAddress ownAddress)
+            throws IOException {
+        gate.create(groupId, term);
+        joinGroup(groupId, voters, ownAddress);
+    }
+
+    /**
      * Sets the group's voters. This node must be the leader. New members must have {@linkplain #joinGroup joined}; they
      * catch up first, which may take long. Then one configuration change adds them as voters and removes the members
      * that leave. Completes once the new configuration is committed, or at once if nothing changes. After a failure the

@@ -27,7 +27,7 @@ final class HandshakeLimiter {
     private static final long POLL_NANOS = Duration.ofMillis(10).toNanos();
 
     /** Far more than a cluster has nodes, because nodes in containers change their addresses. */
-    private static final int MAX_EXEMPT = 64;
+    private static final int MAX_EXEMPT = 1_024;
 
     private final LongSupplier nanoTime;
 

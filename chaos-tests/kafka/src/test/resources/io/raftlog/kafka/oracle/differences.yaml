@@ -270,8 +270,8 @@
 
 - subject: the controller quorum
   kafka: is a set of processes that `kafka-metadata-quorum` describes and changes
-  raftlog: is the metadata group, in which every node votes. It is described with its own offsets and addresses, and cannot be changed this way
-  reason: nodes become voters when they join the cluster, and stop being voters when they are removed
+  raftlog: is the metadata group, in which three or five nodes vote. It is described with its own offsets and addresses, and cannot be changed this way
+  reason: the cluster chooses its voters by itself
   matches:
     - {api: DescribeQuorum, field: '.*\.(highWatermark|logEndOffset|replicaDirectoryId|leaderEpoch)|nodes\[#0].listeners\[\w+]'}
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A split vote costs time, so only the best candidate of each group starts an election: the replica with the most
  * up-to-date log. Ties are broken by a hash, which spreads the groups over the remaining nodes. A candidate requests
- * pre-votes from all other nodes, with one message for all groups. A node grants its pre-vote to a better candidate,
+ * pre-votes from the other voters, with one message for all groups. A node grants its pre-vote to a better candidate,
  * and then starts no election itself for a while. If the group still has no leader after that, the procedure is
  * repeated with exponential backoff. Pre-votes only choose the candidate. Safety relies only on the regular Raft vote
  * (Raft §5.2, §5.4.1).
@@ -150,6 +150,20 @@ final class FailoverElection {
                 .map(state -> new Candidacy(
                         state.replica.group(), state.replica.last(), hasBetterCandidateTimedOut(state, nowMs)))
                 .toList();
+    }
+
+    /** The voters of these groups, apart from this node and the suspect. */
+    Set<Integer> otherVoters(List<Candidacy> candidacies) {
+        Set<Integer> voters = new HashSet<>();
+        for (Candidacy candidacy : candidacies) {
+            LeaderlessGroup state = leaderless.get(candidacy.group());
+            if (state != null) {
+                voters.addAll(state.replica.voters());
+            }
+        }
+        voters.remove(self);
+        voters.remove(suspectId);
+        return voters;
     }
 
     private boolean isLogStable(LeaderlessGroup state, long nowMs) {

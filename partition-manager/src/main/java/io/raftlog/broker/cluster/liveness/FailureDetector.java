@@ -57,6 +57,9 @@ final class FailureDetector {
         private long suspectedSinceMs;
         private long nextCheckMs;
         private boolean requestInFlight;
+        /** The nodes that got the latest pre-vote request. */
+        private Set<Integer> asked = Set.of();
+
         private long preVoteTimeoutMs = MIN_PRE_VOTE_TIMEOUT_MS;
         private String confirmationNote = "";
 
@@ -143,9 +146,10 @@ final class FailureDetector {
                 peer.election.observe(replicas.get(), nowMs);
                 peer.nextCheckMs = nowMs + checkInterval(peer.election, urgent, nowMs);
                 List<Candidacy> candidacies = peer.requestInFlight ? List.of() : peer.election.preVotesToRequest(nowMs);
-                Set<Integer> others = othersThan(node, nowMs);
+                Set<Integer> others = running(peer.election.otherVoters(candidacies), nowMs);
                 if (!candidacies.isEmpty() && !others.isEmpty()) {
                     peer.requestInFlight = true;
+                    peer.asked = others;
                     requests.add(new PendingPreVote(
                             others,
                             new PreVoteRequest(self, node, candidacies),
@@ -176,9 +180,9 @@ final class FailureDetector {
         peer.suspected = suspect;
     }
 
-    private Set<Integer> othersThan(int node, long nowMs) {
+    private Set<Integer> running(Set<Integer> nodes, long nowMs) {
         return peers.values().stream()
-                .filter(other -> other.nodeId != node && other.heartbeats.signal(nowMs) != PeerSignal.GONE)
+                .filter(other -> nodes.contains(other.nodeId) && other.heartbeats.signal(nowMs) != PeerSignal.GONE)
                 .map(other -> other.nodeId)
                 .collect(Collectors.toSet());
     }
@@ -196,7 +200,7 @@ final class FailureDetector {
         // Increase the timeout if a live node did not respond. That node is probably overloaded, and would miss the
         // same timeout again.
         if (peers.values().stream()
-                .anyMatch(other -> other != peer
+                .anyMatch(other -> peer.asked.contains(other.nodeId)
                         && !responses.containsKey(other.nodeId)
                         && other.heartbeats.signal(nowMs) == PeerSignal.HEARD)) {
             peer.preVoteTimeoutMs = Math.min(2 * peer.preVoteTimeoutMs, MAX_PRE_VOTE_TIMEOUT_MS);

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  *
  * <p>Thread-safe.
  *
- * @param voters the voters of the metadata group as this node knows them; empty if it has no replica
+ * @param voters the voters of the metadata group as this node knows them; empty if it does not
  * @param peers the state of the other registered nodes
  */
 public record MajorityContact(int nodeId, Supplier<Set<Integer>> voters, Supplier<List<PeerHealth>> peers) {

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.placement;
 
+import io.raftlog.metadata.MetadataSeed;
 import io.raftlog.raft.GroupQuarantinedException;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteGroupState;
@@ -15,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * member or must join it later. An empty directory is ambiguous: this may be a first start, or the disk may have been
  * replaced. After a lost disk the node must not vote, because it has lost entries that it acknowledged.
  *
- * <p>Confined to one thread.
+ * <p>Thread-safe.
  */
 public final class MetadataReplica {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataReplica.class);
@@ -26,7 +27,7 @@ public final class MetadataReplica {
         OPEN,
         /** It is not known yet whether the cluster has been founded. */
         WAITING,
-        /** The cluster already exists, and this node must be added to the metadata group. */
+        /** The cluster already exists, and this node has no replica. It may observe, or be added to the group. */
         OUTSIDE,
         /** The replica is lost or damaged. The node must report the loss before it can be added to the group again. */
         LOST
@@ -42,6 +43,12 @@ public final class MetadataReplica {
         /** Whether this node has ever opened the replica. If it has and the files are gone, its Raft state is lost. */
         boolean wasOpened();
 
+        /** Whether this node is recorded as an observer, and has no quarantined replica left. */
+        boolean isObserver();
+
+        /** Durably records that this node has no replica on purpose. */
+        void observe() throws IOException;
+
         /** Deletes the replica's files, even if they are quarantined. */
         void discard() throws IOException;
 
@@ -50,6 +57,12 @@ public final class MetadataReplica {
 
         /** Creates an empty replica that the leader will add to the group. */
         void join() throws IOException;
+
+        /** Prepares the download of the state with which an observer's new replica begins. */
+        MetadataSeed newSeed() throws IOException;
+
+        /** Creates a replica from a complete seed. The leader will add it to the group. */
+        void join(MetadataSeed seed, List<RaftMember> voters) throws IOException;
     }
 
     private final Group group;
@@ -84,7 +97,7 @@ public final class MetadataReplica {
     }
 
     /** Opens the replica if that is safe. May block while it probes other nodes. */
-    State prepare() throws IOException {
+    synchronized State prepare() throws IOException {
         if (group.isOpen()) {
             return State.OPEN;
         }
@@ -100,7 +113,7 @@ public final class MetadataReplica {
                 LOG.warn("this node's replica of the metadata cannot be used", e);
             }
         }
-        if (discarded) {
+        if (discarded || group.isObserver()) {
             return State.OUTSIDE;
         }
         if (group.wasOpened()) {
@@ -118,7 +131,7 @@ public final class MetadataReplica {
      * Deletes the lost replica. Call this once the cluster has recorded the loss: the cluster then removes the old
      * replica from the group before it adds a new one.
      */
-    void discard() throws IOException {
+    synchronized void discard() throws IOException {
         LOG.warn("this node's replica of the metadata is lost: it is rebuilt from the other nodes");
         group.discard();
         discarded = true;
@@ -155,7 +168,41 @@ public final class MetadataReplica {
     }
 
     /** Creates an empty replica. Call this only after the cluster has allowed this node to be added to the group. */
-    void join() throws IOException {
+    synchronized void join() throws IOException {
         group.join();
+        discarded = false;
+    }
+
+    /** Like {@link #join()}, for an observer. */
+    synchronized void join(MetadataSeed seed, List<RaftMember> voters) throws IOException {
+        discarded = false;
+        group.join(seed, voters);
+    }
+
+    MetadataSeed newSeed() throws IOException {
+        return group.newSeed();
+    }
+
+    /** Deletes a replica that has left the group. Until the deletion is reported, the replica counts as lost. */
+    synchronized void retire() throws IOException {
+        discarded = false;
+        group.discard();
+    }
+
+    /** Records that this node is an observer. It must have no replica, and must have reported a deleted one. */
+    synchronized void observe() throws IOException {
+        group.observe();
+    }
+
+    synchronized boolean isObserver() {
+        return group.isObserver();
+    }
+
+    synchronized boolean exists() {
+        return group.exists();
+    }
+
+    synchronized boolean isOpen() {
+        return group.isOpen();
     }
 }

@@ -7,10 +7,11 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Reports a notice while this node is not a voter of the metadata group. A registered node becomes a voter only after
+ * Reports a notice while this node should vote in the metadata group, but does not. A node becomes a voter only after
  * it has caught up. Until then, the group tolerates fewer failures than the number of nodes suggests.
  *
  * <p>Thread-safe.
@@ -20,19 +21,24 @@ public final class MetadataVoterStatus {
     private final UUID group;
     private final RaftGroups groups;
     private final Supplier<MetadataImage> metadata;
+    private final BooleanSupplier shouldVote;
 
-    public MetadataVoterStatus(int nodeId, UUID group, RaftGroups groups, Supplier<MetadataImage> metadata) {
+    public MetadataVoterStatus(
+            int nodeId, UUID group, RaftGroups groups, Supplier<MetadataImage> metadata, BooleanSupplier shouldVote) {
         this.nodeId = nodeId;
         this.group = group;
         this.groups = groups;
         this.metadata = metadata;
+        this.shouldVote = shouldVote;
     }
 
     public List<StatusNotice> notices() {
         boolean votes = groups.membership(group)
                 .filter(members -> members.voters().contains(nodeId))
                 .isPresent();
-        return votes || metadata.get().node(nodeId).isEmpty()
+        return votes
+                        || !shouldVote.getAsBoolean()
+                        || metadata.get().node(nodeId).isEmpty()
                 ? List.of()
                 : List.of(new StatusNotice(
                         ErrorCode.NOT_READY,

@@ -11,6 +11,7 @@ import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.RaftMember;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,14 +20,15 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the voters of the metadata group in sync with the registered nodes. It acts only on the group's leader, and
- * makes one membership change at a time, removals before additions. A founding node is a voter even before it has
- * registered.
+ * Changes the voters of the metadata group to those of {@link VoterChoice}. It acts only on the group's leader. Each
+ * change adds one voter, removes one, or replaces one by joint consensus (Raft §6). A founding node is a voter even
+ * before it has registered.
  *
  * <p>Confined to one thread.
  */
@@ -41,23 +43,29 @@ public final class MetadataVoters {
     private final RaftGroups groups;
     private final Consumer<Command> reports;
     private final Duration contactTimeout;
+    private final IntPredicate available;
     private final JoinReadiness joinReadiness;
     private Set<Integer> lastRequested = Set.of();
 
-    /** @param contactTimeout a follower counts as alive if it responded within this time */
+    /**
+     * @param contactTimeout a follower counts as alive if it responded within this time
+     * @param available whether a node runs and may become a voter
+     */
     public MetadataVoters(
             int nodeId,
             UUID group,
             List<RaftMember> founders,
             RaftGroups groups,
             Consumer<Command> reports,
-            Duration contactTimeout) {
+            Duration contactTimeout,
+            IntPredicate available) {
         this.nodeId = nodeId;
         this.group = group;
         this.founders = founders.stream().collect(Collectors.toMap(RaftMember::nodeId, Function.identity()));
         this.groups = groups;
         this.reports = reports;
         this.contactTimeout = contactTimeout;
+        this.available = available;
         this.joinReadiness = new JoinReadiness(groups);
     }
 
@@ -76,26 +84,42 @@ public final class MetadataVoters {
         lost.stream()
                 .filter(id -> !voters.contains(id))
                 .forEach(id -> reports.accept(Commands.metadataReplicaRemoved(id)));
-        Optional<Integer> leaving = voters.stream()
+        Optional<Integer> gone = voters.stream()
                 .filter(id -> lost.contains(id) || image.membership().removed().containsKey(id))
                 .sorted()
                 .findFirst();
-        if (leaving.isPresent()) {
-            remove(leaving.get(), image, status, voters);
+        if (gone.isPresent()) {
+            remove(gone.get(), image, status, voters);
             return;
         }
-        for (int joining : image.nodes().keySet()) {
-            if (voters.contains(joining) || lost.contains(joining)) {
-                continue;
-            }
-            Set<Integer> more = new TreeSet<>(voters);
-            more.add(joining);
+        Set<Integer> wanted = VoterChoice.of(image, voters, nodeId, available);
+        Optional<Integer> leaving = voters.stream()
+                .filter(id -> id != nodeId && !wanted.contains(id))
+                .min(Comparator.comparing((Integer id) -> available.test(id)).thenComparing(id -> id));
+        if (leaving.isEmpty() && !wanted.contains(nodeId) && handOver(status, wanted::contains)) {
+            return;
+        }
+        Set<Integer> staying = new TreeSet<>(voters);
+        if (voters.size() >= wanted.size()) {
+            leaving.ifPresent(staying::remove);
+        }
+        for (int joining : wanted) {
+            Set<Integer> next = new TreeSet<>(staying);
             // If the joining node cannot be added yet, try the next one, so that an unreachable node does not keep
             // other nodes from joining.
-            if (change(more, voters, image)) {
+            if (next.add(joining) && keepsQuorum(voters, next) && change(next, voters, image)) {
                 return;
             }
         }
+        if (leaving.isPresent() && voters.size() > wanted.size() && keepsQuorum(voters, staying)) {
+            change(staying, voters, image);
+        }
+    }
+
+    /** Whether a change drops no voter, or leaves a majority that runs. */
+    private boolean keepsQuorum(Set<Integer> voters, Set<Integer> next) {
+        return next.containsAll(voters)
+                || 2 * next.stream().filter(available::test).count() > next.size();
     }
 
     private void remove(int leaving, MetadataImage image, RaftGroupStatus status, Set<Integer> voters) {
@@ -105,9 +129,16 @@ public final class MetadataVoters {
             change(fewer, voters, image);
             return;
         }
-        TransferTargets.caughtUp(status, contactTimeout)
-                .findFirst()
-                .ifPresent(successor -> groups.transferLeadership(group, successor.nodeId(), TRANSFER_TIMEOUT));
+        handOver(status, id -> true);
+    }
+
+    /** Starts to transfer leadership, because a leader cannot remove itself. Returns false if there is no successor. */
+    private boolean handOver(RaftGroupStatus status, IntPredicate eligible) {
+        Optional<RaftGroupStatus.Follower> successor = TransferTargets.caughtUp(status, contactTimeout)
+                .filter(follower -> eligible.test(follower.nodeId()))
+                .findFirst();
+        successor.ifPresent(follower -> groups.transferLeadership(group, follower.nodeId(), TRANSFER_TIMEOUT));
+        return successor.isPresent();
     }
 
     /** Starts a membership change. Returns false if the node to be added is not ready yet. */

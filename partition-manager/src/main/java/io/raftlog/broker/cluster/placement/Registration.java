@@ -37,6 +37,7 @@ public final class Registration {
     private final RegisteredNode node;
     private final String previousRack;
     private final MetadataReplica replica;
+    private final MetadataRole role;
     private final MetadataGroup group;
     private final LatestMetadata images;
     private final Duration timeout;
@@ -56,6 +57,7 @@ public final class Registration {
             RegisteredNode node,
             String previousRack,
             MetadataReplica replica,
+            MetadataRole role,
             MetadataGroup group,
             LatestMetadata images,
             Duration timeout,
@@ -64,6 +66,7 @@ public final class Registration {
         this.node = node;
         this.previousRack = previousRack;
         this.replica = replica;
+        this.role = role;
         this.group = group;
         this.images = images;
         this.timeout = timeout;
@@ -109,7 +112,7 @@ public final class Registration {
             if (state == MetadataReplica.State.WAITING) {
                 return RETRY_BACKOFF;
             }
-            if (state == MetadataReplica.State.LOST && replica.isOnlyFounder()) {
+            if (state == MetadataReplica.State.LOST && replica.isOnlyFounder() && !role.knowsOtherVoters()) {
                 outcome.completeExceptionally(metadataLost());
                 return IDLE_DELAY;
             }
@@ -125,10 +128,9 @@ public final class Registration {
             if (reply instanceof MetadataReply.Refused refused) {
                 refused(refused.refusal());
             } else if (reply instanceof MetadataReply.Done done) {
-                if (state == MetadataReplica.State.OUTSIDE) {
-                    replica.join();
+                if (state != MetadataReplica.State.OUTSIDE || role.enter(done.version())) {
+                    catchUp(done.version());
                 }
-                catchUp(done.version());
             } else {
                 throw new AssertionError(reply);
             }

@@ -57,7 +57,7 @@ final class QuorumRequests {
         String own = backend.config().clusterId();
         ApiException error = clusterId == null || clusterId.equals(own)
                 ? Errors.UNSUPPORTED_VERSION.exception(
-                        "nodes become voters by themselves when they join (remove one with: raftlog node remove)")
+                        "the cluster chooses its voters by itself (to replace one: raftlog node drain)")
                 : Errors.INCONSISTENT_CLUSTER_ID.exception("the id of this cluster is " + own);
         return CompletableFuture.completedFuture(request.getErrorResponse(error).data());
     }

@@ -20,7 +20,7 @@ class MetadataVoterStatusTest {
 
     private final MemoryGroups groups = new MemoryGroups();
     private final MetadataState state = new MetadataState();
-    private final MetadataVoterStatus vote = new MetadataVoterStatus(3, METADATA, groups, state::image);
+    private final MetadataVoterStatus vote = new MetadataVoterStatus(3, METADATA, groups, state::image, () -> true);
 
     @Test
     void aRegisteredNodeThatIsNotAVoterHasANotice() {
@@ -41,6 +41,14 @@ class MetadataVoterStatusTest {
     @Test
     void anUnregisteredNodeHasNoNotice() {
         assertThat(vote.notices()).isEmpty();
+    }
+
+    @Test
+    void anObserverHasNoNotice() {
+        register();
+
+        assertThat(new MetadataVoterStatus(3, METADATA, groups, state::image, () -> false).notices())
+                .isEmpty();
     }
 
     private void register() {

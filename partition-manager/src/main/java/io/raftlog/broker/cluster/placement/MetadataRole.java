@@ -1,0 +1,243 @@
+package io.raftlog.broker.cluster.placement;
+
+import io.raftlog.broker.cluster.feed.KnownVoters;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.MetadataSeed;
+import io.raftlog.metadata.MetadataStateMachine;
+import io.raftlog.metadata.v1.VoterView;
+import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.ReplicaPosition;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes this node a voter or an observer of the metadata group, as the group's leader wants.
+ *
+ * <pre>
+ * voter ─► replica deleted ─► loss reported ─► observer ─► seed downloaded ─► listener ─► voter
+ * </pre>
+ *
+ * <p>A deleted replica has forgotten its votes and entries. So it is reported like a lost one, and the next replica
+ * begins with a seed from after the leader has confirmed that the old one is out of the group. The new replica never has
+ * a log or a term in which the old one counted; see {@code docs/design/observers.md}.
+ *
+ * <p>{@link #run} is confined to one thread. The other methods are thread-safe.
+ */
+public final class MetadataRole implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(MetadataRole.class);
+    private static final Duration INTERVAL = Duration.ofMillis(500);
+    private static final Duration SEED_POLL_INTERVAL = Duration.ofMillis(100);
+
+    private final int nodeId;
+    private final UUID directoryId;
+    private final MetadataReplica replica;
+    private final HostedMetadataGroup group;
+    private final VoterQueries queries;
+    private volatile boolean wanted;
+    private volatile boolean removed;
+    private volatile @Nullable MetadataSeed seed;
+
+    /** The index that {@link #seed} must include. */
+    private long seedIndex;
+
+    /** The metadata version that includes the report of the last deleted replica. */
+    private long reportedVersion;
+
+    public MetadataRole(
+            int nodeId, UUID directoryId, MetadataReplica replica, HostedMetadataGroup group, VoterQueries queries) {
+        this.nodeId = nodeId;
+        this.directoryId = directoryId;
+        this.replica = replica;
+        this.group = group;
+        this.queries = queries;
+    }
+
+    /**
+     * Gives a node without a replica its first role. In a cluster where all nodes vote, it opens an empty replica.
+     *
+     * @param version the metadata version that includes this node's registration
+     * @return false if no node that has this version responds
+     */
+    boolean enter(long version) throws IOException, InterruptedException {
+        if (!replica.isObserver() && !group.feed().isActive()) {
+            Optional<VoterView> view = queries.ask().filter(known -> known.getVersion() >= version);
+            if (view.isEmpty()) {
+                return false;
+            }
+            // A founding node is among the voters before it has a replica.
+            if (view.get().getNodeCount() <= MetadataStateMachine.MAX_NODES_WITHOUT_OBSERVERS || votesIn(view.get())) {
+                replica.join();
+                return true;
+            }
+        }
+        observe();
+        return true;
+    }
+
+    /** Whether this node knows of a voter other than itself, apart from the founding nodes. */
+    boolean knowsOtherVoters() {
+        return group.known().contacts().stream().anyMatch(voter -> voter.nodeId() != nodeId);
+    }
+
+    /** Whether this node votes or is about to. */
+    public boolean shouldVote() {
+        return wanted || !group.feed().isActive();
+    }
+
+    /** Whether the leader has said that this node was removed. Its entries or its feed may end before they say so. */
+    public boolean wasRemoved() {
+        return removed;
+    }
+
+    /**
+     * Takes the next step, and returns the delay before the next run.
+     *
+     * @param registered whether the {@link Registration} is complete. Until then it alone opens and reports replicas
+     */
+    public Duration run(boolean registered) throws InterruptedException {
+        if (group.hasVoter(nodeId) && group.replicaLeaderId() != 0) {
+            group.feed().stop();
+            return INTERVAL;
+        }
+        try {
+            return step(registered);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (ExecutionException e) {
+            LOG.info("cannot report the deleted replica of the metadata yet: {}", String.valueOf(e.getCause()));
+            return INTERVAL;
+        }
+    }
+
+    private Duration step(boolean registered) throws IOException, InterruptedException, ExecutionException {
+        if (replica.isObserver()) {
+            group.feed().start();
+        }
+        group.feed().leaveSuspectedSource();
+        // Look at the replica before asking, so that a response never decides about a replica that is younger.
+        boolean hadReplica = replica.exists();
+        Optional<VoterView> response = queries.ask().filter(VoterView::getSettled);
+        if (group.feed().isActive()) {
+            group.known().save();
+        }
+        if (response.isEmpty()) {
+            return INTERVAL;
+        }
+        VoterView view = response.get();
+        wanted = view.getWanted();
+        if (view.getRemoved()) {
+            removed = registered && view.getVersion() >= group.images().latest().version();
+        } else if (hadReplica) {
+            retireIfObsolete(view);
+        } else if (registered && !replica.exists()) {
+            return stepWithoutReplica(view);
+        }
+        return INTERVAL;
+    }
+
+    private void retireIfObsolete(VoterView view) throws IOException {
+        // Ratis closes a replica whose own configuration has dropped it, so only a listener can be added to the group.
+        boolean joining = view.getWanted() && replica.isOpen() && !group.hasVoter(nodeId);
+        if (!votesIn(view) && !joining && isCurrent(view)) {
+            LOG.info("node {} does not vote in the metadata group: it deletes its replica", nodeId);
+            group.known().save();
+            group.feed().start();
+            replica.retire();
+        }
+    }
+
+    /** Whether the view is at least as up to date as this node's replica, so that it is not from a deposed leader. */
+    private boolean isCurrent(VoterView view) {
+        EntryPosition last = group.host()
+                .position(group.groupId())
+                .map(ReplicaPosition::last)
+                .orElse(EntryPosition.NONE);
+        return view.getTerm() > last.term() || (view.getTerm() == last.term() && view.getIndex() >= last.index());
+    }
+
+    private Duration stepWithoutReplica(VoterView view) throws IOException, InterruptedException, ExecutionException {
+        if (!replica.isObserver() || votesIn(view)) {
+            cancelSeed();
+            reportLoss();
+            return INTERVAL;
+        }
+        MetadataImage image = group.images().latest();
+        if (!view.getWanted()
+                || image.version() < reportedVersion
+                || image.membership().lostMetadata().containsKey(nodeId)) {
+            cancelSeed();
+            return INTERVAL;
+        }
+        return promote(view) ? INTERVAL : SEED_POLL_INTERVAL;
+    }
+
+    private void reportLoss() throws IOException, InterruptedException, ExecutionException {
+        if (group.propose(Commands.replaceMetadataReplica(nodeId, directoryId)).get()
+                instanceof MetadataReply.Done done) {
+            reportedVersion = done.version();
+            replica.retire();
+            observe();
+        }
+    }
+
+    private void observe() throws IOException {
+        group.known().save();
+        replica.observe();
+        group.feed().start();
+    }
+
+    /** Downloads a seed, and then opens the replica with it. Returns whether the replica is open. */
+    private boolean promote(VoterView view) throws IOException {
+        List<RaftMember> voters = KnownVoters.membersOf(view);
+        MetadataSeed download = seed;
+        if (download == null) {
+            LOG.info("node {} is to vote in the metadata group", nodeId);
+            download = replica.newSeed();
+            seed = download;
+            seedIndex = group.images().index();
+        }
+        List<Integer> leaderFirst = voters.stream()
+                .map(RaftMember::nodeId)
+                .sorted(Comparator.comparing(id -> id != view.getLeaderId()))
+                .toList();
+        if (download.ready(leaderFirst, seedIndex).isEmpty()) {
+            return false;
+        }
+        try {
+            replica.join(download, voters);
+        } finally {
+            cancelSeed();
+        }
+        return true;
+    }
+
+    private boolean votesIn(VoterView view) {
+        return view.getVotersList().stream().anyMatch(voter -> voter.getNodeId() == nodeId);
+    }
+
+    private void cancelSeed() throws IOException {
+        MetadataSeed download = seed;
+        seed = null;
+        if (download != null) {
+            download.close();
+        }
+    }
+
+    /** Ends the download of a seed. {@link #run} must not be called any more. */
+    @Override
+    public void close() throws IOException {
+        cancelSeed();
+    }
+}
