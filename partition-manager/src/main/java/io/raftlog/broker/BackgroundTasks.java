@@ -8,7 +8,6 @@ import io.raftlog.broker.cluster.leadership.LeaderBalancer;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.leadership.RefusalHandover;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
-import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.cluster.placement.HostedMetadataReplica;
 import io.raftlog.broker.cluster.placement.LevelRaiser;
 import io.raftlog.broker.cluster.placement.MembershipReports;
@@ -20,6 +19,7 @@ import io.raftlog.broker.cluster.placement.PlannerTask;
 import io.raftlog.broker.cluster.placement.Registration;
 import io.raftlog.broker.cluster.placement.ReplicaMover;
 import io.raftlog.broker.cluster.placement.ReplicaReconciler;
+import io.raftlog.broker.cluster.repair.RepairLoop;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.PeriodicTask;
@@ -28,17 +28,14 @@ import io.raftlog.broker.storage.ReplicaCapacity;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
-import io.raftlog.metadata.plan.PlanInputs;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.partition.LocalPartition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -158,24 +155,22 @@ final class BackgroundTasks implements AutoCloseable {
         });
         ReplicaMover mover = new ReplicaMover(nodeId, groups, consensus.reports()::report, transfer);
         this.moverTask = node.tasks().create("replica-mover", () -> mover.run(images.latest()));
-        PlannerTask planner = new PlannerTask(
-                () -> consensus.metadata().leaderId() == nodeId,
-                images::latest,
-                () -> planInputs(nodeId, images.latest(), consensus.liveness()),
-                consensus.reports());
-        this.plannerTask = node.tasks().create("planner", planner::run);
-    }
-
-    private static PlanInputs planInputs(int nodeId, MetadataImage image, Liveness liveness) {
-        return new PlanInputs(
-                image.nodes().keySet().stream().filter(liveness::suspects).collect(Collectors.toSet()),
-                Map.of(),
-                Map.of(),
+        RepairLoop repair = new RepairLoop(
+                config.repair(),
+                serving.nodeReports(),
+                consensus.metadata()::voters,
                 // Only other nodes report their partitions, so this node leads the rest, if any node does.
-                partition -> liveness.leaders()
+                partition -> consensus
+                        .liveness()
+                        .leaders()
                         .find(partition)
                         .map(LeaderAndEpoch::nodeId)
-                        .orElse(nodeId));
+                        .orElse(nodeId),
+                node.clock());
+        node.notices().add(repair::notices);
+        PlannerTask planner = new PlannerTask(
+                () -> consensus.metadata().leaderId() == nodeId, images::latest, repair, consensus.reports());
+        this.plannerTask = node.tasks().create("planner", planner::run);
     }
 
     private static MetadataReplica metadataReplica(NodeConfig config, Storage storage, Consensus consensus) {

@@ -40,6 +40,7 @@ import io.raftlog.broker.cluster.liveness.MetadataFreshness;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
 import io.raftlog.broker.cluster.liveness.RaftPortLinks;
 import io.raftlog.broker.cluster.liveness.ReportedLeaders;
+import io.raftlog.broker.cluster.repair.NodeReports;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.group.hosted.HostedGroups;
@@ -90,6 +91,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe.
  *
  * @param gate opened when the node is ready for requests
+ * @param nodeReports serves and fetches what repair and balance need to know about nodes
  * @param clientAddresses the advertised address of each gRPC listener, by name, in the order of the configuration
  * @param kafkaAddresses the same for the Kafka listeners
  * @param incarnation a random number that identifies this run of the node, so that other nodes can detect a restart
@@ -97,6 +99,7 @@ import org.slf4j.LoggerFactory;
 record Serving(
         ServingGate gate,
         NodeReadiness readiness,
+        NodeReports nodeReports,
         Map<String, NodeAddress> clientAddresses,
         Map<String, NodeAddress> kafkaAddresses,
         long incarnation) {
@@ -144,11 +147,21 @@ record Serving(
         var quotas = new ClientQuotas(() -> node.images().latest().access().quotas(), node.meter(), System::nanoTime);
         Logins logins = startLogins(node, consensus, gate);
         List<ListenerInfo> listeners = new CopyOnWriteArrayList<>();
+        var nodeReports = new NodeReports(
+                config.nodeId(),
+                consensus.host().peers().port(),
+                readiness::now,
+                storage.space(),
+                storage.replicas(),
+                consensus.liveness()::peers,
+                threads.requests());
+        node.resources().add(nodeReports.serve());
         var shared = new Shared(
                 new Api(node.authorizer(), quotas, gate, node.meter()),
                 logins,
                 gate,
                 readiness,
+                nodeReports,
                 metadata,
                 leaders,
                 coordinator,
@@ -194,7 +207,7 @@ record Serving(
         node.monitoring()
                 .ifPresent(monitoring ->
                         monitoring.serve(gate, readiness, handlers, storage, shared.logins(), node.authorizer()));
-        return new Serving(gate, readiness, clientAddresses, kafkaAddresses, incarnation);
+        return new Serving(gate, readiness, nodeReports, clientAddresses, kafkaAddresses, incarnation);
     }
 
     /** The advertised address of the default gRPC listener, which is the node's address in the metadata. */
@@ -275,6 +288,7 @@ record Serving(
             Logins logins,
             ServingGate gate,
             NodeReadiness readiness,
+            NodeReports nodeReports,
             MetadataAccess metadata,
             PartitionLeaders leaders,
             HostedGroups coordinator,
@@ -389,7 +403,7 @@ record Serving(
                 new ConfigHandler(
                         shared.api(), metadata, topics, config.timing().groups(), configCapacity),
                 new CompactionHandler(metadata, logs::maintainer, logs::compactSoon, clock),
-                new MembershipHandler(metadata, consensus.levels()),
+                new MembershipHandler(metadata, consensus.levels(), shared.nodeReports()::planInputs, node.clock()),
                 new RecoveryHandler(config.clusterId(), recovery.coordinator()::recover),
                 status,
                 consensus.quorum(),

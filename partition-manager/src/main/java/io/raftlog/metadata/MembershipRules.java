@@ -122,7 +122,7 @@ final class MembershipRules {
         }
         for (int nodeId : target) {
             if (!current.contains(nodeId) && !draft.isActive(nodeId)) {
-                return Optional.of(draft.nodes().containsKey(nodeId) ? draining(nodeId) : unknownNode(nodeId));
+                return Optional.of(draft.nodes().containsKey(nodeId) ? inactive(nodeId) : unknownNode(nodeId));
             }
         }
         return Optional.empty();
@@ -151,7 +151,7 @@ final class MembershipRules {
                     "see the progress: raftlog partition list");
         }
         if (membership.state(inProgress.outgoing()) != NodeState.ACTIVE) {
-            return draft.refused(draining(inProgress.outgoing()));
+            return draft.refused(inactive(inProgress.outgoing()));
         }
         moves.cancel(inProgress);
         return moves.settled();
@@ -206,7 +206,12 @@ final class MembershipRules {
                 draft.change(it -> it.leave(step.partition(), step.incoming()));
                 moves.end(step.partition());
             }
-            case REMOVING -> moves.reassign(step.in(Reassignment.Phase.WIPING));
+            case REMOVING -> {
+                moves.reassign(step.in(Reassignment.Phase.WIPING));
+                if (membership.state(step.incoming()) == NodeState.DOWN) {
+                    new RepairRules(draft).abandonRebuild(step.in(Reassignment.Phase.WIPING));
+                }
+            }
             case WIPING -> moves.reassign(step.in(Reassignment.Phase.QUEUED));
             case RECOVERING, RECREATING, SHRINKING -> {
                 step.obsolete().stream()
@@ -256,6 +261,9 @@ final class MembershipRules {
         }
         if (membership.state(nodeId) == NodeState.ACTIVE) {
             return draft.done();
+        }
+        if (membership.state(nodeId) == NodeState.DOWN) {
+            return draft.refused(inactive(nodeId));
         }
         draft.change(it -> it.setState(nodeId, NodeState.ACTIVE));
         membership.reassignments().values().stream()
@@ -343,7 +351,13 @@ final class MembershipRules {
                 ErrorCode.UNKNOWN_NODE, "node " + nodeId + " is not registered", "see the nodes: raftlog node list");
     }
 
-    private static Refusal draining(int nodeId) {
+    private Refusal inactive(int nodeId) {
+        if (membership.state(nodeId) == NodeState.DOWN) {
+            return new Refusal(
+                    ErrorCode.INVALID_PLACEMENT,
+                    "node " + nodeId + " is down, and its replicas are being created elsewhere",
+                    "start it; or, to leave its replicas where they are: raftlog node maintenance " + nodeId);
+        }
         return new Refusal(
                 ErrorCode.INVALID_PLACEMENT,
                 "node " + nodeId + " is being drained",

@@ -91,6 +91,7 @@ class GrpcPermissionsTest {
             MoveReplicas | even_out: true dry_run: true | alter cluster
             CancelMove | topic: "orders" | alter cluster
             ChangeNode | node_id: 1 change: UNDRAIN | alter cluster
+            PauseMoves | | alter cluster
             RaiseLevel | | alter cluster
             Recover | | alter cluster, describe topic * | RECOVERY_REFUSED
             InitProducer | | write topic some

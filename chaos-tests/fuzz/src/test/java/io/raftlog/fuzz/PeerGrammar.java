@@ -91,6 +91,7 @@ final class PeerGrammar {
         templates.add(call("await-metadata", Int64Value.getDescriptor()));
         templates.add(call("security-status", Empty.getDescriptor()));
         templates.add(call("metadata-voters", VoterQuery.getDescriptor()));
+        templates.add(call("node-report", Empty.getDescriptor()));
         return templates;
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.fault.FaultKind;
+import io.raftlog.fault.GoneNode;
 import io.raftlog.fault.Testbed;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.tier.LongRunning;
@@ -103,6 +104,16 @@ class ScenarioTest {
                 LAYOUT.withNodes(4),
                 cluster -> Testbed.of(cluster, SEED),
                 fault(FaultKind.MOVE, 2).overlappedBy(kill));
+    }
+
+    @LongRunning("about three minutes")
+    @Test
+    void aLeaderAndThenAVoterAreGoneUntilTheClusterHasRepairedItself() throws Exception {
+        assertValid(
+                LAYOUT.withNodes(4).withConfig(GoneNode.CONFIG),
+                cluster -> Testbed.of(cluster, SEED),
+                fault(FaultKind.NODE_GONE, 1),
+                fault(FaultKind.VOTER_GONE, 1));
     }
 
     @LongRunning("about a minute")

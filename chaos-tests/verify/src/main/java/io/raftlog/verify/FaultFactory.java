@@ -9,6 +9,7 @@ import io.raftlog.fault.Fault;
 import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.FlappingLink;
 import io.raftlog.fault.FullDisk;
+import io.raftlog.fault.GoneNode;
 import io.raftlog.fault.HalfClosedConnections;
 import io.raftlog.fault.HostileCallers;
 import io.raftlog.fault.IsolatedRack;
@@ -88,6 +89,7 @@ final class FaultFactory {
             case DISK_FULL -> new FullDisk(node, random.nextBoolean() ? 0 : LOW_SPACE_BYTES);
             case POWER -> new PowerCut(node);
             case CLOCK -> new ClockJump(node, jump(random));
+            case NODE_GONE, VOTER_GONE -> new GoneNode(kind, node, random.nextBoolean());
             case MOVE -> new MovingReplica(node, random.nextBoolean(), random.nextLong());
         };
     }

@@ -105,6 +105,8 @@ final class Injection {
                     DISK_FULL,
                     POWER,
                     CLOCK,
+                    NODE_GONE,
+                    VOTER_GONE,
                     MOVE -> true;
         };
     }

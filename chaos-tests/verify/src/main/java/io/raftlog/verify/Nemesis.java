@@ -117,7 +117,7 @@ final class Nemesis {
     private int target(PlannedFault planned) throws InterruptedException {
         List<Integer> nodes = List.copyOf(testbed.nodes());
         int any = nodes.get(new Random(planned.seed()).nextInt(nodes.size()));
-        return switch (planned.target()) {
+        return switch (planned.kind() == FaultKind.VOTER_GONE ? FaultTarget.METADATA_LEADER : planned.target()) {
             case ANY -> any;
             case LEADER -> observer.leaderOf(0).orElse(any);
             case METADATA_LEADER -> observer.metadataLeader().orElse(any);

@@ -132,6 +132,13 @@ public enum ErrorCode {
             "The cluster was recovered without this node, whose data belongs to an abandoned history."),
     TRANSACTION_OUTCOME_LOST(
             4042, false, NO_REQUEST, "A recovery has aborted a transaction that may have been committed."),
+    NODE_DOWN(
+            4050,
+            false,
+            NO_REQUEST,
+            "A node has been silent for node.down.after.ms, so its replicas are created elsewhere."),
+    REPAIR_BLOCKED(4051, false, NO_REQUEST, "The replicas of a silent node cannot be created elsewhere."),
+    MOVES_PAUSED(4052, false, NO_REQUEST, "An operator has paused the moves of replicas, repairs included."),
 
     TIMED_OUT(5001, true, UNKNOWN, "The request timed out; it may have taken effect."),
     NOT_SENT(5002, true, DID_NOT_HAPPEN, "The deadline passed before anything was sent."),

@@ -22,8 +22,12 @@ import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.ChangeNodeResponse;
 import io.raftlog.protocol.v1.MoveReplicasRequest;
 import io.raftlog.protocol.v1.MoveReplicasResponse;
+import io.raftlog.protocol.v1.PauseMovesRequest;
+import io.raftlog.protocol.v1.PauseMovesResponse;
 import io.raftlog.protocol.v1.RaiseLevelResponse;
 import io.raftlog.protocol.v1.ReplicaMove;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -41,23 +45,40 @@ import java.util.function.Function;
  * <p>Thread-safe.
  */
 public final class MembershipHandler {
+    private static final Duration MAX_MAINTENANCE = Duration.ofDays(30);
+
     private final MetadataAccess metadata;
     private final NodeLevels levels;
+    private final Function<MetadataImage, CompletableFuture<PlanInputs>> planInputs;
+    private final InstantSource clock;
 
-    public MembershipHandler(MetadataAccess metadata, NodeLevels levels) {
+    /**
+     * @param planInputs fetches the sizes and the free space for a rebalance
+     * @param clock the cluster's time
+     */
+    public MembershipHandler(
+            MetadataAccess metadata,
+            NodeLevels levels,
+            Function<MetadataImage, CompletableFuture<PlanInputs>> planInputs,
+            InstantSource clock) {
         this.metadata = metadata;
         this.levels = levels;
+        this.planInputs = planInputs;
+        this.clock = clock;
     }
 
     public CompletableFuture<MoveReplicasResponse> move(MoveReplicasRequest request) {
-        return change(image -> commands(request, image), request.getDryRun())
+        CompletableFuture<PlanInputs> inputs = request.getEvenOut()
+                ? planInputs.apply(metadata.image())
+                : CompletableFuture.completedFuture(PlanInputs.NONE);
+        return inputs.thenCompose(known -> change(image -> commands(request, image, known), request.getDryRun()))
                 .thenApply(moves ->
                         MoveReplicasResponse.newBuilder().addAllMoves(moves).build());
     }
 
-    private List<Command> commands(MoveReplicasRequest request, MetadataImage image) {
+    private List<Command> commands(MoveReplicasRequest request, MetadataImage image, PlanInputs inputs) {
         if (request.getEvenOut()) {
-            return Commands.planMoves(RebalancePlan.moves(image, PlanInputs.NONE, Reassignment.Reason.REQUESTED));
+            return Commands.planMoves(RebalancePlan.moves(image, inputs, Reassignment.Reason.REQUESTED));
         }
         return List.of(Commands.moveReplicas(request.getMovesList().stream()
                 .map(move -> Commands.move(partition(move.getTopic(), move.getPartition(), image), move.getToList()))
@@ -86,6 +107,7 @@ public final class MembershipHandler {
             case UNDRAIN -> Commands.undrainNode(nodeId);
             case REMOVE -> Commands.removeNode(nodeId, false);
             case REMOVE_WITH_REPLICAS -> Commands.removeNode(nodeId, true);
+            case MAINTENANCE -> Commands.maintenance(nodeId, maintenanceEnd(request.getMaintenanceMs()));
             case CHANGE_UNKNOWN, UNRECOGNIZED ->
                 throw RequestException.invalid("this version does not support the requested node change");
         };
@@ -129,6 +151,21 @@ public final class MembershipHandler {
         commands.addAll(Commands.planMoves(
                 plan.moves().stream().filter(move -> move.leaves(nodeId)).toList()));
         return commands;
+    }
+
+    private long maintenanceEnd(long durationMs) {
+        if (durationMs < 0 || durationMs > MAX_MAINTENANCE.toMillis()) {
+            throw new RequestException(
+                    ErrorCode.INVALID_REQUEST,
+                    "a maintenance lasts between 0 and " + MAX_MAINTENANCE.toDays() + " days",
+                    "for a longer absence, move the node's replicas away: raftlog node drain N");
+        }
+        return durationMs == 0 ? 0 : clock.millis() + durationMs;
+    }
+
+    public CompletableFuture<PauseMovesResponse> pauseMoves(PauseMovesRequest request) {
+        return metadata.change(Commands.pauseMoves(request.getPaused()))
+                .thenApply(after -> PauseMovesResponse.getDefaultInstance());
     }
 
     /** Raises the cluster level to the highest one that every node supports. */
@@ -187,12 +224,13 @@ public final class MembershipHandler {
         List<ReplicaMove> moves = new ArrayList<>();
         for (Reassignment step : steps) {
             image.topic(step.partition().topicId())
-                    .ifPresent(
-                            topic -> moves.add(describe(topic, step.partition().partition(), step.target())
-                                    .setIncoming(step.incoming())
-                                    .setOutgoing(step.outgoing())
-                                    .setPhase(phase(step))
-                                    .build()));
+                    .ifPresent(topic -> moves.add(describe(
+                                    topic, step.partition().partition(), step.target())
+                            .setIncoming(step.incoming())
+                            .setOutgoing(step.outgoing())
+                            .setPhase(phase(step))
+                            .setReason(ReplicaMove.Reason.valueOf(step.reason().name()))
+                            .build()));
         }
         moves.sort(Comparator.comparing(ReplicaMove::getTopic));
         return moves;

@@ -145,12 +145,15 @@ public final class MetadataHandler {
                 .setNodeId(nodeId)
                 .setMetadataLeaderId(leaderId())
                 .setMetadataVersion(image.version())
+                .setMovesPaused(image.membership().movesPaused())
                 .addAllMoves(view.filterMoves(MembershipHandler.moves(image)));
         Set<Integer> voters = metadata.voters();
         for (RegisteredNode node : image.nodes().values()) {
             response.addNodes(node(node.nodeId(), node.clientAddress())
                     .setVoter(voters.contains(node.nodeId()))
                     .setRack(node.rack())
+                    .setMaintenanceUntilMs(
+                            image.membership().repair().maintenance().getOrDefault(node.nodeId(), 0L))
                     .setState(
                             switch (image.membership().state(node.nodeId())) {
                                 case ACTIVE -> NodeInfo.State.ACTIVE;

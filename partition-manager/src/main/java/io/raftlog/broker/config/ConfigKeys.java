@@ -56,6 +56,9 @@ public final class ConfigKeys {
     static final String ELECTION_TIMEOUT_MS = "election.timeout.ms";
     static final String PEER_ROUTES = "peer.routes";
     static final String PEER_SILENCE_MS = "peer.silence.ms";
+    static final String NODE_DOWN_AFTER_MS = "node.down.after.ms";
+    static final String AUTO_BALANCE = "auto.balance";
+    static final String AUTO_BALANCE_DELAY_MS = "auto.balance.delay.ms";
     static final String GROUP_SESSION_TIMEOUT_MS = "group.session.timeout.ms";
     static final String GROUP_MAX_GROUPS = "group.max.groups";
     static final String GROUP_MAX_MEMBERS = "group.max.members";
@@ -400,6 +403,30 @@ public final class ConfigKeys {
                             + " partitions get new leaders. If it is too"
                             + " short for the machine, leaders change under load. A node whose process ended is"
                             + " replaced at once.")
+            .define(
+                    NODE_DOWN_AFTER_MS,
+                    LONG,
+                    900_000L,
+                    zeroOrBetween(1_000, 31_536_000_000L),
+                    MEDIUM,
+                    "A node without a heartbeat for this long is marked as down, and its replicas are created on other"
+                            + " nodes. Choose more than a reboot takes. 0: never. The same on all nodes.")
+            .define(
+                    AUTO_BALANCE,
+                    BOOLEAN,
+                    true,
+                    MEDIUM,
+                    "Whether the cluster moves replicas by itself if the nodes differ by more than 10% in replicas or"
+                            + " bytes, or if partitions could use more racks. That may undo moves made by hand. The"
+                            + " same on all nodes.")
+            .define(
+                    AUTO_BALANCE_DELAY_MS,
+                    LONG,
+                    300_000L,
+                    between(1_000, 31_536_000_000L),
+                    LOW,
+                    "How long all nodes must have been ready before the cluster balances itself, and the time between"
+                            + " two checks of the balance. The same on all nodes.")
             .define(
                     GROUP_SESSION_TIMEOUT_MS,
                     INT,

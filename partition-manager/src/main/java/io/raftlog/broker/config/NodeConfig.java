@@ -56,6 +56,7 @@ public record NodeConfig(
         Disk disk,
         Maintenance maintenance,
         Timing timing,
+        RepairSettings repair,
         Limits limits,
         TransactionLimits transactions,
         Map<String, Object> values,
@@ -283,6 +284,10 @@ public record NodeConfig(
                             LivenessSettings.of(millis(ConfigKeys.PEER_SILENCE_MS)),
                             millis(ConfigKeys.LEADER_BALANCE_INTERVAL_MS),
                             groups()),
+                    new RepairSettings(
+                            millis(ConfigKeys.NODE_DOWN_AFTER_MS),
+                            (Boolean) value(ConfigKeys.AUTO_BALANCE),
+                            millis(ConfigKeys.AUTO_BALANCE_DELAY_MS)),
                     limits(),
                     new TransactionLimits(
                             millis(ConfigKeys.TRANSACTION_MAX_TIMEOUT_MS),

@@ -7,6 +7,7 @@ import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.PeerStatus;
+import io.raftlog.protocol.v1.ReplicaMove;
 import io.raftlog.protocol.v1.ReplicaStatus;
 import io.raftlog.protocol.v1.TopicInfo;
 import java.util.Arrays;
@@ -98,7 +99,25 @@ final class StatusGauges {
                 "raftlog.partitions.without.leader",
                 "Partitions without a leader; reported by the leader of the metadata group",
                 leadsMetadata ? Map.of(Tags.empty(), leaderless(cluster)) : Map.of());
+        gauges.set(
+                "raftlog.moves",
+                "Replica moves that are queued or in progress, by reason; reported by the leader of the metadata group",
+                leadsMetadata ? moves(cluster) : Map.of());
+        gauges.set(
+                "raftlog.moves.paused",
+                "Whether an operator has paused replica moves",
+                cluster.getMovesPaused() ? 1 : 0);
         gauges.set("raftlog.topic.size.bytes", "Bytes of a topic's replicas on this node", sizes(status, cluster));
+    }
+
+    private static Map<Tags, Long> moves(GetMetadataResponse cluster) {
+        Map<ReplicaMove.Reason, Long> moves = cluster.getMovesList().stream()
+                .collect(Collectors.groupingBy(ReplicaMove::getReason, Collectors.counting()));
+        return Arrays.stream(ReplicaMove.Reason.values())
+                .filter(reason -> reason != ReplicaMove.Reason.UNRECOGNIZED)
+                .collect(Collectors.toMap(
+                        reason -> Tags.of("reason", reason.name().toLowerCase(Locale.ROOT)),
+                        reason -> moves.getOrDefault(reason, 0L)));
     }
 
     private static Set<Integer> suspects(GetNodeStatusResponse status) {

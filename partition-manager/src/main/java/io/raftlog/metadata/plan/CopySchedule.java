@@ -48,7 +48,7 @@ public final class CopySchedule {
     private List<Reassignment> choose() {
         List<Copy> queued = new ArrayList<>();
         for (Reassignment step : image.membership().reassignments().values()) {
-            if (step.phase() == Reassignment.Phase.QUEUED && mayStart(step)) {
+            if (step.phase() == Reassignment.Phase.QUEUED && !isHeld(step) && mayStart(step)) {
                 queued.add(copy(step));
             } else if (step.phase() == Reassignment.Phase.ADDING && !inputs.lacksMajority(voters(step))) {
                 count(copy(step));
@@ -64,6 +64,15 @@ public final class CopySchedule {
             }
         }
         return started;
+    }
+
+    /** A copy is never held back if its Raft group has already lost the member that the copy replaces. */
+    private boolean isHeld(Reassignment step) {
+        return switch (step.reason()) {
+            case REBUILD, REPLENISH -> false;
+            case REQUESTED, DRAIN -> image.membership().movesPaused();
+            case NODE_DOWN, BALANCE -> image.membership().movesPaused() || inputs.networkFault();
+        };
     }
 
     private boolean mayStart(Reassignment step) {

@@ -15,15 +15,26 @@ import java.util.function.ToIntFunction;
  *     or less receives nothing, and one that is not listed has no limit
  * @param sizes the bytes of one replica of each partition, as far as they are known
  * @param leaders the current leader of a partition; 0 if unknown
+ * @param networkFault whether so many nodes are silent that the cluster must start no move of its own accord
  */
 public record PlanInputs(
         Set<Integer> silent,
         Map<Integer, Long> roomBytes,
         Map<PartitionId, Long> sizes,
-        ToIntFunction<PartitionId> leaders) {
+        ToIntFunction<PartitionId> leaders,
+        boolean networkFault) {
     /** All nodes respond and have room, and nothing else is known. */
     public static final PlanInputs NONE =
             new PlanInputs(Set.of(), Map.of(), Map.of(), partition -> Reassignment.NO_NODE);
+
+    /** Creates inputs without a network fault. */
+    public PlanInputs(
+            Set<Integer> silent,
+            Map<Integer, Long> roomBytes,
+            Map<PartitionId, Long> sizes,
+            ToIntFunction<PartitionId> leaders) {
+        this(silent, roomBytes, sizes, leaders, false);
+    }
 
     long roomOn(int nodeId) {
         return roomBytes.getOrDefault(nodeId, Long.MAX_VALUE);

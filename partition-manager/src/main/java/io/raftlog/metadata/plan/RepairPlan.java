@@ -12,6 +12,7 @@ import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -33,7 +34,8 @@ public record RepairPlan(List<PlannedMove> moves, List<PartitionId> stranded) {
 
     /** Deterministic. If no partition needs a repair, the cost is one pass over the partitions. */
     public static RepairPlan of(MetadataImage image, PlanInputs inputs) {
-        Set<Integer> leaving = Set.copyOf(image.membership().states().keySet());
+        Set<Integer> leaving = new HashSet<>(image.membership().states().keySet());
+        leaving.removeIf(nodeId -> inputs.networkFault() && image.membership().state(nodeId) == NodeState.DOWN);
         List<PartitionId> due = due(image, inputs, leaving);
         if (due.isEmpty()) {
             return new RepairPlan(List.of(), List.of());

@@ -38,6 +38,7 @@ import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.MetadataStateMachine;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.plan.PlanInputs;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
@@ -211,7 +212,11 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         GROUP_SETTINGS,
                         configCapacity),
                 new CompactionHandler(metadata, id -> Optional.empty(), () -> {}, clock),
-                new MembershipHandler(metadata, new NodeLevels(node -> 1)),
+                new MembershipHandler(
+                        metadata,
+                        new NodeLevels(node -> 1),
+                        image -> CompletableFuture.completedFuture(PlanInputs.NONE),
+                        clock),
                 new RecoveryHandler(
                         "test",
                         (lost, apply) ->

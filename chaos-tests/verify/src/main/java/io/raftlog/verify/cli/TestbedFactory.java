@@ -2,6 +2,7 @@ package io.raftlog.verify.cli;
 
 import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.FaultKind.Requirement;
+import io.raftlog.fault.GoneNode;
 import io.raftlog.fault.Testbed;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.tools.cluster.AnyPorts;
@@ -154,6 +155,9 @@ record TestbedFactory(
         for (String prefix : List.of("group.consumer.", "group.consumer.min.")) {
             all.put(prefix + "session.timeout.ms", "10000");
             all.put(prefix + "heartbeat.interval.ms", "1000");
+        }
+        if (kinds.contains(FaultKind.NODE_GONE) || kinds.contains(FaultKind.VOTER_GONE)) {
+            all.putAll(GoneNode.CONFIG);
         }
         return all;
     }

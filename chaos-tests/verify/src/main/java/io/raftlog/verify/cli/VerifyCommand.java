@@ -96,7 +96,7 @@ public final class VerifyCommand extends Subcommand {
                             + " half-close, bit-rot, truncate, wipe; fsync and slow-disk (need strace);"
                             + " disk-full, power and unplug (need root on Linux); clock (needs a C compiler);"
                             + " isolate-rack (needs three racks);"
-                            + " move (needs four nodes); churn (creates and deletes topics during the whole run);"
+                            + " move, node-gone and voter-gone (need four nodes); churn (creates and deletes topics during the whole run);"
                             + " hostile (attacks all ports of a node); or all, or none."
                             + " Default: " + DEFAULT_FAULTS + ".")
     @Nullable

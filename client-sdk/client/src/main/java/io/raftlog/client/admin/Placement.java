@@ -1,6 +1,7 @@
 package io.raftlog.client.admin;
 
 import io.raftlog.model.TopicPartition;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -32,4 +33,17 @@ public interface Placement {
 
     /** Changes a node's membership. Completes with the moves that start, or would start in a dry run. */
     CompletableFuture<List<ReplicaMove>> changeNode(int nodeId, NodeChange change, ChangeMode mode);
+
+    /**
+     * Announces that a node may be silent for this long from now, at most 30 days. Meanwhile the cluster neither creates
+     * the node's replicas elsewhere nor balances itself. A later call replaces the time, and zero ends the maintenance.
+     */
+    CompletableFuture<Void> setMaintenance(int nodeId, Duration duration);
+
+    /**
+     * Pauses or resumes moves in the whole cluster. While they are paused, no copy starts, not even to repair the
+     * replicas of a node that is down. Copies that have begun complete. Damaged replicas are still rebuilt, and
+     * partitions still get their replicas back after a recovery.
+     */
+    CompletableFuture<Void> setMovesPaused(boolean paused);
 }

@@ -1,7 +1,9 @@
 package io.raftlog.client.admin;
 
 import io.raftlog.model.NodeAddress;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The nodes of a cluster, and the replica moves in progress.
@@ -10,8 +12,9 @@ import java.util.List;
  *
  * @param nodes the nodes, ordered by id
  * @param moves the moves, in the order in which they were requested
+ * @param movesPaused see {@link Placement#setMovesPaused}
  */
-public record PlacementDescription(List<Member> nodes, List<ReplicaMove> moves) {
+public record PlacementDescription(List<Member> nodes, List<ReplicaMove> moves, boolean movesPaused) {
     /** The membership state of a node. */
     public enum State {
         ACTIVE,
@@ -28,8 +31,15 @@ public record PlacementDescription(List<Member> nodes, List<ReplicaMove> moves) 
      *
      * @param replicas the number of replicas that are assigned to the node
      * @param leads the number of partitions that have the node as their preferred leader
+     * @param maintenanceUntil the end of the node's maintenance; empty if it is not in maintenance
      */
-    public record Member(int nodeId, NodeAddress address, State state, int replicas, int leads) {}
+    public record Member(
+            int nodeId,
+            NodeAddress address,
+            State state,
+            int replicas,
+            int leads,
+            Optional<Instant> maintenanceUntil) {}
 
     public PlacementDescription {
         nodes = List.copyOf(nodes);

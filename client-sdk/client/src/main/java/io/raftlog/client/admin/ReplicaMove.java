@@ -20,7 +20,24 @@ public record ReplicaMove(
         List<Integer> to,
         OptionalInt incoming,
         OptionalInt outgoing,
-        Phase phase) {
+        Phase phase,
+        Reason reason) {
+    /** Why a move was made. */
+    public enum Reason {
+        /** An operator has asked for the move. */
+        REQUESTED,
+        /** The outgoing node is being drained or removed. */
+        DRAIN,
+        /** The outgoing node has been silent for {@code node.down.after.ms}. */
+        NODE_DOWN,
+        /** The partition has fewer replicas than its replication factor. */
+        REPLENISH,
+        /** The cluster balances itself; see {@code auto.balance}. */
+        BALANCE,
+        /** The replica is damaged or lost. */
+        REBUILD
+    }
+
     /** The current phase of a move. */
     public enum Phase {
         /** The move is waiting for other moves to finish. */

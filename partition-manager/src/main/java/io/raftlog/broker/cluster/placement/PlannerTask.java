@@ -1,7 +1,8 @@
 package io.raftlog.broker.cluster.placement;
 
+import io.raftlog.broker.cluster.repair.RepairController;
+import io.raftlog.broker.cluster.repair.RepairLoop;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.plan.PlanInputs;
 import io.raftlog.metadata.plan.Planner;
 import io.raftlog.metadata.v1.Command;
 import java.time.Duration;
@@ -11,7 +12,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Runs the {@link Planner} on the metadata leader, and proposes its commands. It keeps no plan between two runs, so a
+ * Runs the {@link RepairController} and the {@link Planner} on the metadata leader, and proposes their commands. It keeps no plan between two runs, so a
  * new leader continues where the previous one stopped.
  *
  * <p>Confined to one thread.
@@ -22,25 +23,26 @@ public final class PlannerTask {
 
     private final BooleanSupplier leads;
     private final Supplier<MetadataImage> images;
-    private final Supplier<PlanInputs> inputs;
+    private final RepairLoop repair;
     private final MembershipReports reports;
 
     /** @param leads whether this node leads the metadata group */
     public PlannerTask(
-            BooleanSupplier leads,
-            Supplier<MetadataImage> images,
-            Supplier<PlanInputs> inputs,
-            MembershipReports reports) {
+            BooleanSupplier leads, Supplier<MetadataImage> images, RepairLoop repair, MembershipReports reports) {
         this.leads = leads;
         this.images = images;
-        this.inputs = inputs;
+        this.repair = repair;
         this.reports = reports;
     }
 
     /** Plans one round. Returns the delay before the next run. */
     public Duration run() throws InterruptedException {
         if (leads.getAsBoolean()) {
-            propose(Planner.next(images.get(), inputs.get()));
+            RepairController.Decision decision = repair.decide(images.get());
+            propose(decision.commands());
+            propose(Planner.next(images.get(), decision.inputs()));
+        } else {
+            repair.reset();
         }
         return INTERVAL;
     }

@@ -81,6 +81,10 @@ final class ClusterService {
                 request -> List.of(ALTER.cluster()),
                 (caller, request) -> handlers.membership().cancel(request));
         endpoints.unary(
+                ClusterGrpc.getPauseMovesMethod(),
+                request -> List.of(ALTER.cluster()),
+                (caller, request) -> handlers.membership().pauseMoves(request));
+        endpoints.unary(
                 ClusterGrpc.getChangeNodeMethod(),
                 request -> List.of(ALTER.cluster()),
                 (caller, request) -> handlers.membership()

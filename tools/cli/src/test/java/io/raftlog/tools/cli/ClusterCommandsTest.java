@@ -218,7 +218,7 @@ class ClusterCommandsTest {
 
     @Test
     void anUnknownNodeIsNotFound() {
-        for (String verb : List.of("drain", "undrain", "remove")) {
+        for (String verb : List.of("drain", "undrain", "remove", "maintenance")) {
             assertThat(run.run(onCluster("node", verb, "9", "--yes"))).as(verb).isEqualTo(3);
         }
 
@@ -288,6 +288,36 @@ class ClusterCommandsTest {
         assertThat(run.stdout())
                 .isEqualTo("{\"node\":1,\"state\":\"active\",\"clusterId\":\"" + cluster.clusterId() + "\"}\n");
         assertThat(run.stderr()).isEmpty();
+    }
+
+    @Test
+    void aMaintenanceIsListedUntilItEnds() {
+        assertThat(run.run(onCluster("node", "maintenance", "1", "--for", "10m")))
+                .as(run.stderr())
+                .isZero();
+        assertThat(stdoutOf("node", "list")).contains("active, maintenance until 2");
+
+        assertThat(run.run(onCluster("node", "maintenance", "1", "--end"))).isZero();
+        assertThat(stdoutOf("node", "list")).doesNotContain("maintenance");
+
+        assertThat(run.run(onCluster("node", "maintenance", "1", "--for", "1000h")))
+                .isNotZero();
+        assertThat(run.stderr()).contains("30 days");
+    }
+
+    @Test
+    void theListOfPartitionsSaysThatMovesArePaused() {
+        assertThat(stdoutOf("cluster", "pause-moves")).contains("moves are paused");
+        assertThat(run.run(onCluster("partition", "list", "--moving"))).isZero();
+        assertThat(stdoutOf("cluster", "resume-moves")).contains("moves are resumed");
+
+        assertThat(run.stdout() + run.stderr()).contains("raftlog cluster resume-moves");
+    }
+
+    private String stdoutOf(String... command) {
+        TestStdio own = TestStdio.create(folder, Map.of(), "");
+        assertThat(own.run(onCluster(command))).as(own.stderr()).isZero();
+        return own.stdout();
     }
 
     @Test

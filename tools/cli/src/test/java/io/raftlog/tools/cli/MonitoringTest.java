@@ -50,6 +50,8 @@ class MonitoringTest {
             "metadata_leader",
             "partitions_without_leader",
             "partitions_replica_missing",
+            "moves",
+            "moves_paused",
             "replicas",
             "replicas_quarantined",
             "leader_changes_total",

@@ -18,9 +18,13 @@ import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.protocol.v1.MoveReplicasRequest;
 import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.PartitionInfo;
+import io.raftlog.protocol.v1.PauseMovesRequest;
 import io.raftlog.protocol.v1.TopicInfo;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -91,6 +95,25 @@ final class RoutedPlacement implements Placement {
                 .thenApply(response -> moves(response.getMovesList())));
     }
 
+    @Override
+    public CompletableFuture<Void> setMaintenance(int nodeId, Duration duration) {
+        ChangeNodeRequest request = ChangeNodeRequest.newBuilder()
+                .setNodeId(nodeId)
+                .setChange(ChangeNodeRequest.Change.MAINTENANCE)
+                .setMaintenanceMs(duration.toMillis())
+                .build();
+        return forApplications(
+                router.change(ClusterGrpc.getChangeNodeMethod(), request).thenAccept(response -> {}));
+    }
+
+    @Override
+    public CompletableFuture<Void> setMovesPaused(boolean paused) {
+        PauseMovesRequest request =
+                PauseMovesRequest.newBuilder().setPaused(paused).build();
+        return forApplications(
+                router.change(ClusterGrpc.getPauseMovesMethod(), request).thenAccept(response -> {}));
+    }
+
     private static PlacementDescription description(GetMetadataResponse response) {
         List<PartitionInfo> partitions = response.getTopicsList().stream()
                 .map(TopicInfo::getPartitionsList)
@@ -101,7 +124,8 @@ final class RoutedPlacement implements Placement {
                         .sorted(Comparator.comparingInt(NodeInfo::getNodeId))
                         .map(node -> member(node, partitions))
                         .toList(),
-                moves(response.getMovesList()));
+                moves(response.getMovesList()),
+                response.getMovesPaused());
     }
 
     private static PlacementDescription.Member member(NodeInfo node, List<PartitionInfo> partitions) {
@@ -119,7 +143,10 @@ final class RoutedPlacement implements Placement {
                         .count(),
                 (int) partitions.stream()
                         .filter(partition -> partition.getReplicas(0) == node.getNodeId())
-                        .count());
+                        .count(),
+                node.getMaintenanceUntilMs() == 0
+                        ? Optional.empty()
+                        : Optional.of(Instant.ofEpochMilli(node.getMaintenanceUntilMs())));
     }
 
     private static List<ReplicaMove> moves(List<io.raftlog.protocol.v1.ReplicaMove> moves) {
@@ -141,6 +168,14 @@ final class RoutedPlacement implements Placement {
                     case WIPING -> ReplicaMove.Phase.WIPING;
                     case RECOVERING -> ReplicaMove.Phase.RECOVERING;
                     case PHASE_UNKNOWN, UNRECOGNIZED -> ReplicaMove.Phase.REORDERED;
+                },
+                switch (move.getReason()) {
+                    case REQUESTED, UNRECOGNIZED -> ReplicaMove.Reason.REQUESTED;
+                    case DRAIN -> ReplicaMove.Reason.DRAIN;
+                    case NODE_DOWN -> ReplicaMove.Reason.NODE_DOWN;
+                    case REPLENISH -> ReplicaMove.Reason.REPLENISH;
+                    case BALANCE -> ReplicaMove.Reason.BALANCE;
+                    case REBUILD -> ReplicaMove.Reason.REBUILD;
                 });
     }
 

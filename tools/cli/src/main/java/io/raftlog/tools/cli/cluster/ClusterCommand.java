@@ -5,6 +5,7 @@ import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.ExitCode;
 import java.time.Duration;
@@ -20,6 +21,8 @@ import picocli.CommandLine.Option;
             ClusterCommand.Info.class,
             ClusterCommand.Health.class,
             ClusterCommand.Rebalance.class,
+            ClusterCommand.PauseMoves.class,
+            ClusterCommand.ResumeMoves.class,
             ClusterUpgrade.class,
             ClusterRecover.class
         })
@@ -116,6 +119,33 @@ public final class ClusterCommand {
             if (apply) {
                 awaitMoves(placement, "rebalancing", it -> moving(it.moves(), moves));
             }
+            return ExitCode.OK;
+        }
+    }
+
+    /** The output of {@code pause-moves} and {@code resume-moves} with {@code -o json}. */
+    private record MovesView(boolean movesPaused) {}
+
+    @Command(
+            name = "pause-moves",
+            description =
+                    "Start no more copies of replicas: for repair, balance, drains or moves. Those that have begun"
+                            + " complete, and damaged replicas are still rebuilt.")
+    static final class PauseMoves extends ChangingSubcommand {
+        @Override
+        protected ExitCode run() throws Exception {
+            await(admin().placement().setMovesPaused(true));
+            output().print(new MovesView(true), it -> List.of(MovingSubcommand.PAUSED));
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(name = "resume-moves", description = "Let queued moves of replicas start again.")
+    static final class ResumeMoves extends ChangingSubcommand {
+        @Override
+        protected ExitCode run() throws Exception {
+            await(admin().placement().setMovesPaused(false));
+            output().print(new MovesView(false), it -> List.of("moves are resumed"));
             return ExitCode.OK;
         }
     }

@@ -19,6 +19,8 @@ import picocli.CommandLine.Option;
 
 /** A command that moves replicas and can wait for the moves to complete. */
 abstract class MovingSubcommand extends ChangingSubcommand {
+    static final String PAUSED = "moves are paused; resume them:  raftlog cluster resume-moves";
+
     private static final long POLL_INTERVAL_MS = 200;
 
     @Option(
@@ -37,6 +39,9 @@ abstract class MovingSubcommand extends ChangingSubcommand {
             throws Exception {
         if (!wait) {
             return;
+        }
+        if (await(placement.describe()).movesPaused()) {
+            say(PAUSED);
         }
         long deadline = System.nanoTime() + waitTimeout.toNanos();
         long total = 0;

@@ -8,10 +8,15 @@ import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaMove;
+import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -24,11 +29,12 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "node",
-        description = "List, drain, add and remove nodes.",
+        description = "List, drain, add and remove nodes, or announce maintenance.",
         subcommands = {
             NodeCommand.ListNodes.class,
             NodeCommand.Drain.class,
             NodeCommand.Undrain.class,
+            NodeCommand.Maintenance.class,
             NodeCommand.Add.class,
             NodeCommand.Remove.class
         })
@@ -39,7 +45,9 @@ public final class NodeCommand {
          * The command's output with {@code -o json}.
          *
          * @param rack left out if the node has none
-         * @param state the state in the metadata: {@code active}, {@code draining}, {@code drained} or {@code leaving}
+         * @param state the state in the metadata: {@code active}, {@code draining}, {@code drained}, {@code leaving} or
+         *     {@code down}
+         * @param maintenanceUntil the end of the node's maintenance; left out if it is not in maintenance
          * @param reachable whether the node responds
          * @param version the node's version; null if the node does not respond
          * @param leads the number of partitions for which the node is the preferred leader
@@ -51,6 +59,10 @@ public final class NodeCommand {
                 String address,
                 @JsonInclude(JsonInclude.Include.NON_EMPTY) String rack,
                 String state,
+
+                @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+                Instant maintenanceUntil,
+
                 boolean reachable,
                 @Nullable String version,
                 int replicas,
@@ -68,6 +80,9 @@ public final class NodeCommand {
                         node.address().toString(),
                         rack,
                         drained ? "drained" : node.state().name().toLowerCase(Locale.ROOT),
+                        node.maintenanceUntil()
+                                .map(end -> end.truncatedTo(ChronoUnit.SECONDS))
+                                .orElse(null),
                         versions.containsKey(node.nodeId()),
                         versions.get(node.nodeId()),
                         node.replicas(),
@@ -108,7 +123,9 @@ public final class NodeCommand {
                     node.id(),
                     node.address(),
                     node.rack().isEmpty() ? null : node.rack(),
-                    node.reachable() ? node.state() : node.state() + ", unreachable",
+                    node.state()
+                            + (node.maintenanceUntil() == null ? "" : ", maintenance until " + node.maintenanceUntil())
+                            + (node.reachable() ? "" : ", unreachable"),
                     node.replicas(),
                     node.leads(),
                     node.coming(),
@@ -193,6 +210,47 @@ public final class NodeCommand {
                     .map(member -> member.state().name().toLowerCase(Locale.ROOT))
                     .findFirst()
                     .orElse("active");
+        }
+    }
+
+    @Command(
+            name = "maintenance",
+            description = "Announce that a node will be away. Its replicas then stay where they are, and the cluster"
+                    + " does not balance itself.")
+    static final class Maintenance extends ChangingSubcommand {
+        /**
+         * The command's output with {@code -o json}.
+         *
+         * @param durationMs how long the maintenance lasts from now; 0 if it has ended
+         */
+        private record MaintenanceView(int node, long durationMs) {}
+
+        @Parameters(paramLabel = "N", description = "The node id.")
+        int node;
+
+        @Option(
+                names = "--for",
+                paramLabel = "DURATION",
+                description = "How long from now, at most 30 days. It replaces an earlier announcement. Default: 2h.")
+        @Nullable
+        Duration duration;
+
+        @Option(names = "--end", description = "End the maintenance now.")
+        boolean end;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            if (end && duration != null) {
+                throw CommandFailure.usage("--for cannot be combined with --end");
+            }
+            Duration remaining = end ? Duration.ZERO : duration == null ? Duration.ofHours(2) : duration;
+            await(admin().placement().setMaintenance(node, remaining));
+            String line = remaining.isZero()
+                    ? "node " + node + " is not in maintenance any more"
+                    : "node " + node + " is in maintenance for " + Units.duration(remaining)
+                            + "; end it earlier:  raftlog node maintenance " + node + " --end";
+            output().print(new MaintenanceView(node, remaining.toMillis()), it -> List.of(line));
+            return ExitCode.OK;
         }
     }
 

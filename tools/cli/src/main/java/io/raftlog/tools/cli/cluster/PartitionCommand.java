@@ -13,6 +13,7 @@ import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -35,6 +36,7 @@ public final class PartitionCommand {
          * @param leader the id of the leader's node; null if unknown
          * @param target the nodes that the partition is moving to; null if it is not moving
          * @param state {@code settled}, or the current step of the move
+         * @param reason why the partition is moving; null if it is not
          */
         private record PartitionView(
                 String topic,
@@ -42,7 +44,8 @@ public final class PartitionCommand {
                 @Nullable Integer leader,
                 List<Integer> replicas,
                 @Nullable List<Integer> target,
-                String state) {}
+                String state,
+                ReplicaMove.@Nullable Reason reason) {}
 
         @Option(names = "--moving", description = "Only partitions that are moving.")
         boolean moving;
@@ -58,6 +61,9 @@ public final class PartitionCommand {
                         .forEach(partitions::add);
             }
             output().print(partitions, ListPartitions::lines);
+            if (placement.movesPaused()) {
+                say(MovingSubcommand.PAUSED);
+            }
             return ExitCode.OK;
         }
 
@@ -72,7 +78,8 @@ public final class PartitionCommand {
                     partition.leader().isPresent() ? partition.leader().getAsInt() : null,
                     partition.replicas(),
                     move.map(ReplicaMove::to).orElse(null),
-                    move.map(MovingSubcommand::state).orElse("settled"));
+                    move.map(MovingSubcommand::state).orElse("settled"),
+                    move.map(ReplicaMove::reason).orElse(null));
         }
 
         private static List<String> lines(List<PartitionView> partitions) {
@@ -82,7 +89,13 @@ public final class PartitionCommand {
                     it.leader() == null ? "-" : it.leader(),
                     MovingSubcommand.nodes(it.replicas()),
                     it.target() == null ? "-" : MovingSubcommand.nodes(it.target()),
-                    it.state()));
+                    it.reason() == null
+                            ? it.state()
+                            : it.state() + " ("
+                                    + it.reason()
+                                            .name()
+                                            .toLowerCase(Locale.ROOT)
+                                            .replace('_', ' ') + ")"));
             return table.lines();
         }
     }

@@ -70,6 +70,7 @@ final class SdkJsonModule extends SimpleModule {
     SdkJsonModule() {
         setMixInAnnotation(ReplicaMove.class, ReplicaMoveFields.class);
         setMixInAnnotation(ReplicaMove.Phase.class, LowerCase.class);
+        setMixInAnnotation(ReplicaMove.Reason.class, LowerCase.class);
         setMixInAnnotation(GroupLag.Partition.class, LagFields.class);
         setMixInAnnotation(OffsetReset.Move.class, MoveFields.class);
         setSerializerModifier(new DurationFields());

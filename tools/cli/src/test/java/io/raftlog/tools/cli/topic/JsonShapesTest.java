@@ -108,11 +108,12 @@ class JsonShapesTest {
                 List.of(2, 1),
                 OptionalInt.empty(),
                 OptionalInt.of(1),
-                ReplicaMove.Phase.REORDERED);
+                ReplicaMove.Phase.REORDERED,
+                ReplicaMove.Reason.NODE_DOWN);
 
         assertThat(Json.line(move)).isEqualTo("""
                 {"topic":"orders","partition":2,"from":[1,2],"to":[2,1],"incoming":null,"outgoing":1,\
-                "state":"reordered"}""");
+                "state":"reordered","reason":"node_down"}""");
     }
 
     @Test

@@ -1,0 +1,251 @@
+package io.raftlog.broker.cluster.repair;
+
+import static io.raftlog.broker.cluster.repair.SimulatedCluster.DEFAULTS;
+import static io.raftlog.broker.cluster.repair.SimulatedCluster.DOWN_AFTER;
+import static io.raftlog.broker.cluster.repair.SimulatedCluster.TICK;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.config.RepairSettings;
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.NodeState;
+import io.raftlog.metadata.Reassignment.Phase;
+import io.raftlog.metadata.Reassignment.Reason;
+import io.raftlog.protocol.ErrorCode;
+import java.time.Duration;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class RepairControllerTest {
+    private static final Duration ALMOST = DOWN_AFTER.minus(TICK);
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private SimulatedCluster cluster = cluster(6, 1);
+
+    private static SimulatedCluster cluster(int nodes, int racks) {
+        return new SimulatedCluster(nodes, racks, DEFAULTS).withTopics(2, 2 * nodes);
+    }
+
+    @Test
+    void theReplicasOfASilentNodeAreCreatedElsewhereAfterTheDelay() {
+        int held = cluster.image().replicasOn(6);
+        cluster.stop(6);
+
+        cluster.run(ALMOST);
+        assertThat(cluster.state(6)).isEqualTo(NodeState.ACTIVE);
+        cluster.runUntil(() -> cluster.image().replicasOn(6) == 0);
+
+        assertThat(cluster.state(6)).isEqualTo(NodeState.DOWN);
+        assertThat(cluster.copies).isEqualTo(held);
+        assertThat(cluster.reasons).containsExactly(Reason.NODE_DOWN);
+        assertNotice(ErrorCode.NODE_DOWN, "all its replicas are on other nodes");
+    }
+
+    @Test
+    void aNewLeaderCountsFromZero() {
+        cluster.stop(6);
+        cluster.run(ALMOST);
+
+        cluster.electLeader();
+
+        assertThat(cluster.runUntil(() -> cluster.state(6) == NodeState.DOWN)).isEqualTo(DOWN_AFTER);
+    }
+
+    @Test
+    void aNodeThatTheOtherVotersHearIsNotDown() {
+        cluster.heardByOtherVoters.add(6);
+        cluster.stop(6);
+
+        assertNothingChanges();
+    }
+
+    @Test
+    void moreThanAThirdOfTheNodesAreANetworkFaultAfterWhichTheCountRestarts() {
+        cluster.stop(4, 5, 6);
+        assertNothingChanges();
+        assertNotice(ErrorCode.REPAIR_BLOCKED, "3 of 6 nodes are silent");
+
+        cluster.start(4);
+
+        assertThat(cluster.runUntil(() -> cluster.state(6) == NodeState.DOWN)).isEqualTo(DOWN_AFTER);
+    }
+
+    @Test
+    void aWholeRackIsANetworkFault() {
+        cluster = cluster(8, 4);
+        cluster.stop(4, 8);
+
+        assertNothingChanges();
+        assertNotice(ErrorCode.REPAIR_BLOCKED, "rack-0");
+    }
+
+    @Test
+    void noRepairStartsDuringANetworkFault() {
+        cluster = cluster(12, 4);
+        cluster.accept(Commands.nodeDown(1));
+        cluster.stop(1, 4, 8, 12);
+
+        cluster.run(HOUR);
+
+        assertThat(cluster.copies).isZero();
+    }
+
+    @Test
+    void oneOfThreeNodesIsDownOnlyOnceAFourthHasJoined() {
+        cluster = cluster(3, 1);
+        cluster.stop(3);
+        assertNothingChanges();
+        assertNotice(ErrorCode.REPAIR_BLOCKED, "too few nodes");
+
+        cluster.addNode();
+        cluster.runUntil(() -> cluster.image().replicasOn(3) == 0);
+
+        assertThat(cluster.placement()).allSatisfy(nodes -> assertThat(nodes).containsExactlyInAnyOrder(1, 2, 4));
+    }
+
+    @Test
+    void nothingIsCopiedOntoAFullDisk() {
+        cluster = cluster(4, 1);
+        cluster.fullDisks.addAll(Set.of(1, 2, 3));
+        cluster.stop(4);
+        cluster.run(HOUR);
+        assertThat(cluster.copies).isZero();
+        assertNotice(ErrorCode.REPAIR_BLOCKED, "no other node has room");
+
+        cluster.fullDisks.clear();
+
+        cluster.runUntil(() -> cluster.image().replicasOn(4) == 0);
+    }
+
+    @Test
+    void aNodeInMaintenanceIsDownOnlyWhenThatHasExpired() {
+        cluster.accept(Commands.maintenance(6, HOUR.plus(TICK).toMillis()));
+        cluster.stop(6);
+
+        assertNothingChanges();
+        cluster.run(TICK.multipliedBy(2));
+
+        assertThat(cluster.image().membership().inMaintenance(6)).isFalse();
+        assertThat(cluster.state(6)).isEqualTo(NodeState.DOWN);
+    }
+
+    @Test
+    void pausedMovesStayQueuedUntilTheyAreResumed() {
+        cluster.accept(Commands.pauseMoves(true));
+        cluster.stop(6);
+        cluster.run(HOUR);
+        assertThat(cluster.moves()).isNotEmpty().allMatch(move -> move.phase() == Phase.QUEUED);
+        assertNotice(ErrorCode.MOVES_PAUSED, "paused");
+
+        cluster.accept(Commands.pauseMoves(false));
+
+        cluster.runUntil(() -> cluster.image().replicasOn(6) == 0);
+    }
+
+    @Test
+    void aDamagedReplicaIsRebuiltWhileMovesArePaused() {
+        var partition = cluster.image().partition("t1", 0).orElseThrow();
+        cluster.accept(Commands.pauseMoves(true));
+        cluster.accept(Commands.rebuildReplica(
+                partition, cluster.image().replicas(partition).get(0)));
+
+        cluster.runUntil(() -> cluster.moves().isEmpty());
+
+        assertThat(cluster.copies).isOne();
+    }
+
+    @Test
+    void aRebuildOnANodeThatIsDownContinuesOnAnother() {
+        var partition = cluster.image().partition("t1", 0).orElseThrow();
+        int node = cluster.image().replicas(partition).get(0);
+        cluster.accept(Commands.rebuildReplica(partition, node));
+        cluster.runUntil(() -> cluster.moves().iterator().next().phase() == Phase.ADDING);
+        cluster.accept(Commands.pauseMoves(true));
+
+        cluster.stop(node);
+        cluster.run(HOUR);
+
+        assertThat(cluster.image().replicas(partition)).hasSize(3).doesNotContain(node);
+        assertThat(cluster.image().membership().hasLeft(partition, node)).isTrue();
+    }
+
+    @Test
+    void aNodeThatReturnsKeepsTheReplicasThatHaveNotMoved() {
+        List<List<Integer>> before = cluster.placement();
+        cluster.accept(Commands.pauseMoves(true));
+        cluster.stop(6);
+        cluster.runUntil(() -> !cluster.moves().isEmpty());
+
+        cluster.start(6);
+        cluster.runUntil(() -> cluster.state(6) == NodeState.ACTIVE);
+
+        assertThat(cluster.moves()).isEmpty();
+        assertThat(cluster.placement()).isEqualTo(before);
+    }
+
+    @Test
+    void aLateAnnouncementOfMaintenanceEndsTheRepair() {
+        cluster.accept(Commands.pauseMoves(true));
+        cluster.stop(6);
+        cluster.runUntil(() -> !cluster.moves().isEmpty());
+
+        cluster.accept(Commands.maintenance(6, Long.MAX_VALUE));
+
+        assertThat(cluster.moves()).isEmpty();
+        assertNothingChanges();
+    }
+
+    @Test
+    void aNewNodeGetsItsShareAfterTheDelay() {
+        cluster.run(HOUR);
+        int added = cluster.addNode();
+
+        assertThat(cluster.runUntil(() -> !cluster.moves().isEmpty())).isGreaterThanOrEqualTo(DEFAULTS.balanceDelay());
+        cluster.settle();
+
+        assertThat(cluster.image().replicasOn(added)).isBetween(10, 11);
+        assertThat(cluster.reasons).containsExactly(Reason.BALANCE);
+    }
+
+    @Test
+    void nodesWithEqualCountsAreBalancedByBytes() {
+        cluster = new SimulatedCluster(6, 1, DEFAULTS).withTopics(1, 60);
+        var initial = cluster.image();
+        cluster.sizeOf = partition -> initial.replicas(partition).contains(1) ? 4L << 30 : 1L << 30;
+
+        cluster.settle();
+
+        LongSummaryStatistics bytes = cluster.image().nodes().keySet().stream()
+                .mapToLong(cluster::bytesOn)
+                .summaryStatistics();
+        assertThat(cluster.copies).isPositive();
+        assertThat((double) bytes.getMax() - bytes.getMin()).isLessThanOrEqualTo(0.1 * bytes.getAverage());
+    }
+
+    @Test
+    void repairAndBalanceCanBeTurnedOff() {
+        cluster = new SimulatedCluster(6, 1, new RepairSettings(Duration.ZERO, false, TICK)).withTopics(2, 12);
+        cluster.addNode();
+        assertNothingChanges();
+
+        cluster.stop(6);
+        assertNothingChanges();
+    }
+
+    private void assertNothingChanges() {
+        var before = cluster.image();
+        cluster.run(HOUR);
+        assertThat(cluster.image()).isEqualTo(before);
+    }
+
+    private void assertNotice(ErrorCode code, String text) {
+        assertThat(cluster.notices)
+                .filteredOn(notice -> notice.code() == code)
+                .extracting(StatusNotice::message)
+                .singleElement()
+                .asString()
+                .contains(text);
+    }
+}
