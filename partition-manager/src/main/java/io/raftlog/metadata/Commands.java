@@ -58,7 +58,7 @@ public final class Commands {
     public static final int REPAIR_LEVEL = 2;
 
     /** The maximum number of moves in one command. It bounds how long the command holds the apply thread. */
-    static final int MAX_MOVES = 1_000;
+    static final int MAX_MOVES = 500;
 
     private Commands() {}
 

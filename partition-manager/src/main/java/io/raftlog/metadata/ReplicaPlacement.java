@@ -26,11 +26,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Deterministic: the same topics and nodes give the same assignment. An instance is used for a single command.
  */
-final class ReplicaPlacement {
-    static final int NEIGHBORS = 10;
+public final class ReplicaPlacement {
+    /** With how many others a node should share partitions. */
+    public static final int PARTNERS = 20;
+
+    private static final int NEIGHBORS = PARTNERS / 2;
 
     private static final class Load {
         private final RegisteredNode node;
+        private final int capacity;
         private final int rack;
         /** The place of the node among those of its rack, between 0 and 1. */
         private final double placeInRack;
@@ -44,6 +48,7 @@ final class ReplicaPlacement {
 
         Load(RegisteredNode node, int rack, double placeInRack, MetadataImage image) {
             this.node = node;
+            this.capacity = node.capacity();
             this.rack = rack;
             this.placeInRack = placeInRack;
             this.replicas = image.replicasOn(node.nodeId());
@@ -51,18 +56,19 @@ final class ReplicaPlacement {
         }
 
         boolean isFull() {
-            return replicas >= node.capacity();
+            return replicas >= capacity;
         }
 
-        boolean hasFewerThan(Load other) {
+        int compareReplicas(Load other) {
             return topicReplicas != other.topicReplicas
-                    ? topicReplicas < other.topicReplicas
-                    : replicas < other.replicas;
+                    ? topicReplicas - other.topicReplicas
+                    : replicas - other.replicas;
+        }
+
+        int compareLeaders(Load other) {
+            return topicLeaders != other.topicLeaders ? topicLeaders - other.topicLeaders : leaders - other.leaders;
         }
     }
-
-    private static final Comparator<Load> BY_LEADERS =
-            Comparator.comparingInt((Load load) -> load.topicLeaders).thenComparingInt(load -> load.leaders);
 
     private final SortedMap<Integer, Load> loads = new TreeMap<>();
     private final Load[] ring;
@@ -70,6 +76,8 @@ final class ReplicaPlacement {
     private final int[] inRack;
     /** The length of the arc that has a node's neighbors. */
     private final int neighbors;
+    /** The replicas on all nodes of the ring. */
+    private int replicas;
 
     /**
      * @param active the nodes that may get replicas
@@ -97,6 +105,7 @@ final class ReplicaPlacement {
                 .toArray(Load[]::new);
         for (int i = 0; i < ring.length; i++) {
             ring[i].position = i;
+            replicas += ring[i].replicas;
         }
         // With three racks or more, the nodes of the own rack are no candidates, so the arc is longer by their share.
         int arc = racks.size() < 3 ? NEIGHBORS : NEIGHBORS * racks.size() / (racks.size() - 1);
@@ -142,7 +151,7 @@ final class ReplicaPlacement {
     /** Returns a refusal if the assignments so far exceed the capacity of a node. */
     Optional<Refusal> refusal() {
         return loads.values().stream()
-                .filter(load -> load.chosen && load.replicas > load.node.capacity())
+                .filter(load -> load.chosen && load.replicas > load.capacity)
                 .findFirst()
                 .map(load -> refusal(load.node, load.replicas));
     }
@@ -158,24 +167,31 @@ final class ReplicaPlacement {
                 "raise that limit and restart the node, or create fewer partitions");
     }
 
+    /** Each search begins at another node. Otherwise ties would always go to the same few, and give the same sets. */
     private Load next(List<Load> picked) {
         if (!picked.isEmpty()) {
             Load first = picked.get(0);
-            // The search begins at another neighbor each time. Otherwise ties would always go to the same few.
-            Load near = best(picked, first.position + 1, neighbors, first.replicas % neighbors);
+            int offset = scramble(first.replicas * (first.position + 1) * picked.size()) % neighbors;
+            Load near = best(picked, first.position + 1, neighbors, offset);
             if (near != null && !near.isFull() && inRack[near.rack] <= picked.size() / inRack.length) {
                 return near;
             }
         }
-        return Objects.requireNonNull(best(picked, 0, ring.length, 0));
+        return Objects.requireNonNull(best(picked, 0, ring.length, replicas / ring.length % ring.length));
+    }
+
+    /** Fibonacci hashing, to 16 bits. */
+    private static int scramble(int value) {
+        return (value * 0x9E3779B9) >>> 16;
     }
 
     /** Returns the best node of an arc of the ring; of equal ones, the first from {@code offset} on. */
     private @Nullable Load best(List<Load> picked, int start, int length, int offset) {
+        boolean first = picked.isEmpty();
         Load best = null;
         for (int i = offset; i < offset + length; i++) {
             Load load = ring[wrap(start + wrap(i, length), ring.length)];
-            if ((best == null || isBetter(load, best)) && !picked.contains(load)) {
+            if ((best == null || isBetter(load, best, first)) && !picked.contains(load)) {
                 best = load;
             }
         }
@@ -187,20 +203,26 @@ final class ReplicaPlacement {
         return index < length ? index : index - length;
     }
 
-    private boolean isBetter(Load load, Load other) {
+    private boolean isBetter(Load load, Load other, boolean first) {
         if (load.isFull() != other.isFull()) {
             return other.isFull();
         }
-        return inRack[load.rack] != inRack[other.rack]
-                ? inRack[load.rack] < inRack[other.rack]
-                : load.hasFewerThan(other);
+        if (inRack[load.rack] != inRack[other.rack]) {
+            return inRack[load.rack] < inRack[other.rack];
+        }
+        int byReplicas = load.compareReplicas(other);
+        if (byReplicas != 0) {
+            return byReplicas < 0;
+        }
+        // The first node is the likely leader. The others had better be nodes that lead enough already.
+        return first ? load.compareLeaders(other) < 0 : load.compareLeaders(other) > 0;
     }
 
     /** Orders the nodes as in the ring, beginning with the one that has the fewest preferred leaders. */
     private void putLeaderFirst(List<Load> picked) {
         int first = picked.get(0).position;
         picked.sort(Comparator.comparingInt(load -> Math.floorMod(load.position - first, ring.length)));
-        Collections.rotate(picked, -picked.indexOf(Collections.min(picked, BY_LEADERS)));
+        Collections.rotate(picked, -picked.indexOf(Collections.min(picked, Load::compareLeaders)));
     }
 
     private PartitionAssignment assign(List<Load> picked) {
@@ -212,6 +234,7 @@ final class ReplicaPlacement {
             load.chosen = true;
             nodeIds.add(load.node.nodeId());
         }
+        replicas += picked.size();
         picked.get(0).leaders++;
         picked.get(0).topicLeaders++;
         return new PartitionAssignment(nodeIds);

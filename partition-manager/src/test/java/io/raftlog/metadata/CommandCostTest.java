@@ -61,6 +61,13 @@ class CommandCostTest {
         PlannedCluster cluster = cluster(100, 1_000, 100);
         System.out.println("partners of a node: " + cluster.partners());
         Map<String, Case> cases = new LinkedHashMap<>();
+        for (int nodeId : cluster.activeNodes()) {
+            List<PartitionId> held = new MetadataDraft(cluster.image()).partitionsOn(nodeId);
+            cases.putIfAbsent(
+                    "report 500 new replicas",
+                    new Case(cluster.image(), Commands.replicasBegun(nodeId, held.subList(0, 500))));
+            cluster.apply(Commands.replicasBegun(nodeId, held));
+        }
         MetadataImage created = cluster.image();
         cases.put("create 1,000 partitions", new Case(created, cluster.creation(1_000, 3, List.of())));
         cases.put("create 10,000 partitions", new Case(created, cluster.creation(10_000, 3, List.of())));
@@ -70,7 +77,7 @@ class CommandCostTest {
         var leaving = new MetadataState(created);
         leaving.apply(Commands.removeNode(DEAD, true));
         cases.put(
-                "queue 1,000 moves",
+                "queue 500 moves",
                 new Case(
                         leaving.image(),
                         Planner.next(leaving.image(), PlanInputs.NONE).get(0)));
@@ -89,7 +96,7 @@ class CommandCostTest {
         System.out.println("partners of a node: " + cluster.partners());
 
         assertThat(cluster.image().nodes()).doesNotContainKey(DEAD);
-        assertThat(cluster.spread(cluster.image()::replicasOn)).isLessThan(2);
+        assertThat(cluster.spread(cluster.image()::replicasOn)).isLessThanOrEqualTo(2);
         assertThat(cluster.rebalancePlan(PlanInputs.NONE)).isEmpty();
     }
 

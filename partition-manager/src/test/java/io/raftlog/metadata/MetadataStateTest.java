@@ -60,7 +60,8 @@ class MetadataStateTest {
 
         assertThat(added.partitions())
                 .extracting(PartitionAssignment::preferredLeader)
-                .containsExactly(4, 1, 2, 3, 4);
+                .startsWith(4)
+                .containsExactlyInAnyOrder(1, 2, 3, 4, 4);
     }
 
     @Test

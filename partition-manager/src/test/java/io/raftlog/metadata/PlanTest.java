@@ -33,10 +33,29 @@ class PlanTest {
             assertThat(cluster.spread(cluster.create(partitions, 3))).isLessThanOrEqualTo(2);
         }
 
-        assertThat(cluster.partners().getMax()).isLessThanOrEqualTo(2 * ReplicaPlacement.NEIGHBORS);
-        assertThat(cluster.partners().getAverage()).isGreaterThan(ReplicaPlacement.NEIGHBORS);
+        assertThat(cluster.partners().getMax()).isLessThanOrEqualTo(ReplicaPlacement.PARTNERS);
+        assertThat(cluster.partners().getAverage()).isGreaterThan(15);
         assertThat(cluster.spread(cluster.image()::replicasOn)).isLessThanOrEqualTo(3);
         assertThat(cluster.spread(cluster.image()::leadersOn)).isLessThanOrEqualTo(4);
+    }
+
+    @Test
+    void aRepairAndARebalanceAddFewPartners() {
+        cluster.add(60);
+        IntStream.range(0, 40).forEach(i -> cluster.create(60, 3));
+
+        cluster.apply(Commands.removeNode(7, true));
+        cluster.finish(silent(7));
+        cluster.add(1).rebalance(PlanInputs.NONE);
+
+        assertThat(cluster.partners().getAverage()).isLessThan(1.5 * ReplicaPlacement.PARTNERS);
+    }
+
+    @Test
+    void threeNodesTakeTurnsAsLeadersAndFollowers() {
+        RegisteredTopic topic = cluster.add(3).create(3, 3);
+
+        assertThat(topic.replicas().values()).containsExactly(List.of(1, 2, 3), List.of(2, 3, 1), List.of(3, 1, 2));
     }
 
     @Test

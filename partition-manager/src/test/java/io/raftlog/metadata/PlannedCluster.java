@@ -2,6 +2,7 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.format.Format;
 import io.raftlog.metadata.plan.PlanInputs;
 import io.raftlog.metadata.plan.Planner;
 import io.raftlog.metadata.plan.RebalancePlan;
@@ -23,17 +24,16 @@ import java.util.function.IntUnaryOperator;
 final class PlannedCluster {
     private static final int CAPACITY = 1_000_000;
 
-    private MetadataState state = new MetadataState();
+    private final MetadataState state = new MetadataState();
     private int lastNode;
     private int lastTopic;
 
     /** Adds nodes, which take turns in the racks. */
     PlannedCluster add(int nodes, String... racks) {
-        var draft = new MetadataDraft(image());
         for (int i = 0; i < nodes; i++) {
-            draft.register(node(++lastNode, 0, racks.length == 0 ? "" : racks[i % racks.length]));
+            apply(Commands.registerNode(
+                    node(++lastNode, 0, racks.length == 0 ? "" : racks[i % racks.length]), Format.NEWEST_LEVEL));
         }
-        state = new MetadataState(draft.done().next());
         return this;
     }
 

@@ -6,6 +6,7 @@ import io.raftlog.metadata.PlannedMove;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.ReplicaPlacement;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Mutable; an instance is used for a single plan.
  */
 final class Layout {
+    /** By which share of the mean a node's replicas may exceed it, if that avoids new partners. */
+    private static final double REPLICAS_TOLERANCE = 0.01;
+
     /** The replicas of one topic on one node. */
     static final class Share {
         final List<Partition> partitions = new ArrayList<>();
@@ -54,6 +59,7 @@ final class Layout {
         /** How many partitions the node shares with each other node, by that node's index. */
         private final int[] shared;
 
+        private int partners;
         private long roomBytes;
 
         private Node(RegisteredNode node, int index, MetadataImage image, PlanInputs inputs) {
@@ -125,6 +131,11 @@ final class Layout {
             return count;
         }
 
+        /** Like {@link #newPartners}, but 0 while {@code incoming} has fewer partners than it should have. */
+        int excessPartners(@Nullable Node outgoing, Node incoming) {
+            return incoming.partners < ReplicaPlacement.PARTNERS ? 0 : newPartners(outgoing, incoming);
+        }
+
         List<Integer> target() {
             return nodes.stream().map(node -> node.id).toList();
         }
@@ -173,20 +184,32 @@ final class Layout {
     }
 
     /**
-     * Returns the best node for a new replica; empty if none can take it.
+     * Returns the best node for a new replica; empty if none can take it. Racks come first. Among the nodes that are
+     * below their shares of the topic and of all replicas, those come first that get no more partners than they should.
      *
      * @param outgoing the node whose replica is replaced; null for an additional replica
      */
     Optional<Node> receiver(Partition partition, @Nullable Node outgoing, Predicate<Node> eligible) {
         boolean leads = partition.leader() == outgoing;
+        double topicShare = share(node -> node.replicasOf(partition.topicId()));
+        double share = share(node -> node.replicas) * (1 + REPLICAS_TOLERANCE);
         return nodes.values().stream()
                 .filter(node -> node.mayReceive(partition) && eligible.test(node))
                 .min(Comparator.comparingInt((Node node) -> partition.replicasIn(node.rack, outgoing))
+                        .thenComparing(node -> node.replicasOf(partition.topicId()) >= topicShare)
+                        .thenComparing(node -> node.replicas >= share)
+                        .thenComparingInt(node -> partition.excessPartners(outgoing, node))
                         .thenComparingInt(node -> node.replicasOf(partition.topicId()))
                         .thenComparingInt(node -> node.replicas)
                         .thenComparingInt(node -> partition.newPartners(outgoing, node))
                         .thenComparingInt(node -> leads ? node.leaders : 0)
                         .thenComparingLong(node -> node.bytes));
+    }
+
+    /** What each node that stays would have of a count, if it were spread evenly. */
+    private double share(ToIntFunction<Node> count) {
+        return (double) nodes.values().stream().mapToInt(count).sum()
+                / nodes.values().stream().filter(node -> node.stays).count();
     }
 
     void assign(Partition partition, List<Integer> nodeIds) {
@@ -247,7 +270,11 @@ final class Layout {
                 node.roomBytes -= by * partition.bytes;
             }
             for (Node other : partition.nodes) {
-                node.shared[other.index] += by;
+                if (other != node) {
+                    int before = node.shared[other.index];
+                    node.shared[other.index] += by;
+                    node.partners += Integer.signum(before + by) - Integer.signum(before);
+                }
             }
             if (node == partition.leader()) {
                 node.leaders += by;

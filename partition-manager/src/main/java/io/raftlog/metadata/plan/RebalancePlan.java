@@ -116,10 +116,7 @@ public final class RebalancePlan {
         }
         boolean changed = false;
         for (UUID topicId : topicIds) {
-            changed |= level(
-                    node -> node.replicasOf(topicId),
-                    2,
-                    (from, to) -> moveOneOf(Stream.ofNullable(from.shares.get(topicId)), from, to));
+            changed |= level(node -> node.replicasOf(topicId), 2, (from, to) -> moveReplicaOf(topicId, from, to));
         }
         return changed;
     }
@@ -162,13 +159,21 @@ public final class RebalancePlan {
         return false;
     }
 
-    private boolean moveAnyReplica(Node from, Node to) {
+    /** The least difference is left if it would cost a partner, because {@code ReplicaPlacement} leaves it too. */
+    private boolean moveReplicaOf(UUID topicId, Node from, Node to) {
+        boolean least = from.replicasOf(topicId) - to.replicasOf(topicId) == 2;
         return moveOneOf(
-                from.shares.entrySet().stream()
-                        .filter(share -> hasMoreOf(share.getKey(), from, to))
-                        .map(Map.Entry::getValue),
+                candidates(Stream.ofNullable(from.shares.get(topicId)), from, to)
+                        .filter(partition -> !least || partition.excessPartners(from, to) == 0),
                 from,
                 to);
+    }
+
+    private boolean moveAnyReplica(Node from, Node to) {
+        Stream<Share> shares = from.shares.entrySet().stream()
+                .filter(share -> hasMoreOf(share.getKey(), from, to))
+                .map(Map.Entry::getValue);
+        return moveOneOf(candidates(shares, from, to), from, to);
     }
 
     /** Whether a replica of the topic can move between the nodes without harming the topic's balance. */
@@ -176,10 +181,11 @@ public final class RebalancePlan {
         return from.replicasOf(topicId) > to.replicasOf(topicId);
     }
 
-    private boolean moveOneOf(Stream<Share> shares, Node from, Node to) {
-        Optional<Partition> best = candidates(shares, from, to)
+    private boolean moveOneOf(Stream<Partition> candidates, Node from, Node to) {
+        Optional<Partition> best = candidates
                 .limit(MAX_CANDIDATES)
                 .min(Comparator.comparingInt((Partition partition) -> addedCopies(partition, from, to))
+                        .thenComparingInt(partition -> partition.excessPartners(from, to))
                         .thenComparing(partition -> (partition.leader() == from)
                                 != (from.leadersOf(partition.topicId()) > to.leadersOf(partition.topicId())))
                         .thenComparingInt(partition -> partition.newPartners(from, to)));

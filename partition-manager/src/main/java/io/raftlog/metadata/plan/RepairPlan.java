@@ -5,6 +5,7 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.NodeState;
 import io.raftlog.metadata.PlannedMove;
 import io.raftlog.metadata.Reassignment;
+import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.plan.Layout.Node;
 import io.raftlog.metadata.plan.Layout.Partition;
@@ -32,13 +33,19 @@ public record RepairPlan(List<PlannedMove> moves, List<PartitionId> stranded) {
         stranded = List.copyOf(stranded);
     }
 
-    /** Deterministic. If no partition needs a repair, the cost is one pass over the partitions. */
+    /** Deterministic. If no partition needs a repair or no node has room, the cost is one pass over the partitions. */
     public static RepairPlan of(MetadataImage image, PlanInputs inputs) {
         Set<Integer> leaving = new HashSet<>(image.membership().states().keySet());
         leaving.removeIf(nodeId -> inputs.networkFault() && image.membership().state(nodeId) == NodeState.DOWN);
         List<PartitionId> due = due(image, inputs, leaving);
-        if (due.isEmpty()) {
-            return new RepairPlan(List.of(), List.of());
+        List<Integer> receivers = image.nodes().values().stream()
+                .filter(node -> image.membership().state(node.nodeId()) == NodeState.ACTIVE
+                        && inputs.mayReceive(node.nodeId())
+                        && image.replicasOn(node.nodeId()) < node.capacity())
+                .map(RegisteredNode::nodeId)
+                .toList();
+        if (due.stream().allMatch(id -> image.replicas(id).containsAll(receivers))) {
+            return new RepairPlan(List.of(), due);
         }
         var layout = new Layout(image, inputs);
         List<Partition> partitions = due.stream()

@@ -47,6 +47,8 @@ import org.slf4j.event.Level;
  */
 public final class ReplicaReconciler {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaReconciler.class);
+    /** Bounds how long a report holds the apply thread. Applying it causes another pass, which reports the rest. */
+    private static final int MAX_BEGUN_PER_REPORT = 500;
 
     private final int nodeId;
     private final UUID metadataGroup;
@@ -332,9 +334,10 @@ public final class ReplicaReconciler {
     private void reportBegun(Set<PartitionId> blank) {
         List<PartitionId> begun = new ArrayList<>();
         for (PartitionId partition : blank) {
-            if (groups.status(partition.asUuid())
-                    .filter(status -> status.commitIndex() >= 0)
-                    .isPresent()) {
+            if (begun.size() < MAX_BEGUN_PER_REPORT
+                    && groups.status(partition.asUuid())
+                            .filter(status -> status.commitIndex() >= 0)
+                            .isPresent()) {
                 begun.add(partition);
             }
         }
