@@ -133,7 +133,7 @@ class ScenarioTest {
     @Test
     void theRacksOfALeaderAndOfTheMetadataLeaderAreCutOff() throws Exception {
         assertValid(
-                LAYOUT.withNodes(5).withRacks(3),
+                LAYOUT.withNodes(7).withRacks(3),
                 cluster -> Testbed.of(cluster, SEED),
                 fault(FaultKind.ISOLATE_RACK, 6),
                 fault(FaultKind.ISOLATE_RACK, FaultTarget.METADATA_LEADER, 6));

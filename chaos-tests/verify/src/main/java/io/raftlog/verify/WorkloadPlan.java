@@ -80,6 +80,10 @@ public record WorkloadPlan(
                 topic, partitions, replicationFactor, lanes, sendsPerSecond, pollers, members, copiers, churn, seed);
     }
 
+    public WorkloadPlan withPartitions(int count) {
+        return new WorkloadPlan(topic, count, replicationFactor, lanes, rate, pollers, members, copiers, churn, seed);
+    }
+
     public WorkloadPlan withReplicationFactor(int replicas) {
         return new WorkloadPlan(topic, partitions, replicas, lanes, rate, pollers, members, copiers, churn, seed);
     }

@@ -38,7 +38,7 @@ public @interface RaftlogCluster {
     /** The system property that holds {@link ClusterControl#kafkaServers}, if {@link #reset} is false. */
     String KAFKA_SERVERS = "raftlog.kafka.servers";
 
-    /** The number of nodes, 1 to 5. A cluster needs at least three to survive the loss of one. */
+    /** The number of nodes, 1 to 20. A cluster needs at least three to survive the loss of one. */
     int nodes() default 3;
 
     /**

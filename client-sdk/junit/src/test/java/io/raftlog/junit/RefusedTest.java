@@ -11,16 +11,16 @@ import org.junit.jupiter.api.Test;
 class RefusedTest {
     @Test
     void aClusterThatCannotStartFailsItsTestsWithTheReason() {
-        var summary = Plan.run(Map.of(), NineNodes.class);
+        var summary = Plan.run(Map.of(), TooManyNodes.class);
 
         assertThat(summary.getTestsFailedCount()).isEqualTo(2);
         assertThat(Plan.failures(summary))
-                .contains("9 nodes: a local cluster has 1 to 5")
-                .contains("the cluster of 9 nodes could not be started for an earlier test");
+                .contains("99 nodes: a local cluster has 1 to 20")
+                .contains("the cluster of 99 nodes could not be started for an earlier test");
     }
 
-    @RaftlogCluster(nodes = 9)
-    static class NineNodes {
+    @RaftlogCluster(nodes = 99)
+    static class TooManyNodes {
         @Test
         void one() {}
 

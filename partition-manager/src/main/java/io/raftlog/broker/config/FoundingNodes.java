@@ -9,7 +9,8 @@ import java.util.stream.Collectors;
 
 /** Parses and formats the value of {@code cluster.nodes}, such as {@code 1@host:port,2@host:port}. */
 public final class FoundingNodes {
-    private static final int MAX_NODES = 5;
+    /** All founders vote in the metadata group at first. Further nodes join them. */
+    public static final int MAX_NODES = 5;
 
     private FoundingNodes() {}
 
@@ -23,7 +24,8 @@ public final class FoundingNodes {
             members.add(parseOne(part.strip()));
         }
         if (members.size() > MAX_NODES) {
-            throw new IllegalArgumentException(members.size() + " nodes are more than " + MAX_NODES);
+            throw new IllegalArgumentException(members.size() + " nodes are more than " + MAX_NODES
+                    + "; list only some, and the others join them");
         }
         requireDistinct(members);
         members.sort(Comparator.comparingInt(RaftMember::nodeId));

@@ -1,5 +1,6 @@
 package io.raftlog.verify.cli;
 
+import io.raftlog.broker.config.FoundingNodes;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.Testbed;
@@ -59,7 +60,7 @@ public final class VerifyCommand extends Subcommand {
 
     private static final String DEFAULT_FAULTS = "kill,pause,restart,cut,one-way,slow,flap";
     private static final int MIN_NODES = 3;
-    private static final int MAX_NODES = 5;
+    private static final int MAX_NODES = 12;
     /** The maximum number of sends in a run. A longer history would take too long to check. */
     private static final double MAX_SENDS = 400_000;
 
@@ -78,7 +79,7 @@ public final class VerifyCommand extends Subcommand {
     @Option(
             names = "--nodes",
             paramLabel = "N",
-            description = "Nodes to start, 3 to 5. Default: 3. With more than three, replicas can move between them.")
+            description = "Nodes to start, 3 to 12. Default: 3. With more than three, replicas can move between them.")
     @Nullable
     Integer nodes;
 
@@ -208,7 +209,9 @@ public final class VerifyCommand extends Subcommand {
         TemporaryResource<Testbed> testbed = factory.start();
         boolean passed = false;
         try {
-            WorkloadPlan usual = workload("verify", runSeed);
+            WorkloadPlan small = workload("verify", runSeed);
+            // With a partition for each node, the nodes that do not vote on the metadata lead some too.
+            WorkloadPlan usual = nodes() > FoundingNodes.MAX_NODES ? small.withPartitions(nodes()) : small;
             WorkloadPlan workload = churn ? usual.withChurn() : usual;
             VerifyPlan plan = upgradeFrom == null
                     ? VerifyPlan.random(workload, nodes(), racks, duration, kinds, folder, commandLine(runSeed))

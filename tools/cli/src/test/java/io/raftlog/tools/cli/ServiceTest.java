@@ -79,6 +79,15 @@ class ServiceTest {
     }
 
     @Test
+    void aNodeAfterTheFifthJoinsTheFirstFive() throws NodeStartException {
+        NodeConfig node = setup("127.0.0.1,127.0.0.2,127.0.0.3,127.0.0.4,127.0.0.5,127.0.0.6,127.0.0.7", "127.0.0.7");
+
+        assertThat(node.nodeId()).isEqualTo(7);
+        assertThat(node.foundingNodes()).hasSize(5);
+        assertThat(node.addresses().raftAdvertised()).hasToString("127.0.0.7:9501");
+    }
+
+    @Test
     void nodesOnOneMachineGetDifferentPorts() throws NodeStartException {
         List<String> hosts = List.of("127.0.0.1:9501", "127.0.0.1:9502", "127.0.0.1:9503");
         List<String> listeners = new ArrayList<>();

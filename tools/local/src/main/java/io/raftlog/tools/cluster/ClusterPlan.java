@@ -1,5 +1,6 @@
 package io.raftlog.tools.cluster;
 
+import io.raftlog.broker.config.FoundingNodes;
 import io.raftlog.protocol.DefaultPorts;
 import io.raftlog.protocol.ErrorCode;
 import java.util.ArrayList;
@@ -14,7 +15,8 @@ import java.util.stream.Collectors;
  * node ids.
  */
 final class ClusterPlan {
-    static final int MAX_NODES = 5;
+    /** With more nodes, the HTTP ports would reach the Raft ports. */
+    static final int MAX_NODES = 20;
 
     private static final int RAFT_PORT_OFFSET = DefaultPorts.RAFT - DefaultPorts.CLIENT;
     /**
@@ -36,7 +38,13 @@ final class ClusterPlan {
         for (int i = 0; i < layout.nodes(); i++) {
             NodeLocation location = layout.locations().getOrDefault(i + 1, NodeLocation.LOOPBACK);
             nodes.add(new ClusterState.Member(
-                    i + 1, ports.get(i), raftPorts.get(i), kafkaPorts.get(i), httpPorts.get(i), false, location));
+                    i + 1,
+                    ports.get(i),
+                    raftPorts.get(i),
+                    kafkaPorts.get(i),
+                    httpPorts.get(i),
+                    i >= FoundingNodes.MAX_NODES,
+                    location));
         }
         String clusterId = "local-" + UUID.randomUUID().toString().substring(0, 8);
         return new ClusterState(ClusterState.FORMAT, clusterId, layout.config(), nodes, layout.racks());

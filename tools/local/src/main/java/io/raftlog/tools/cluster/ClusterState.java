@@ -29,7 +29,7 @@ record ClusterState(int format, String clusterId, Map<String, String> config, Li
      *
      * @param process the last process that was started, which may have ended
      * @param knownRaftPort the advertised Raft port, which stays the same when the node is moved to other ports
-     * @param joined whether the node was added after the cluster was created
+     * @param joined whether the node is not one of the founders
      * @param config configuration keys of this node only; they override the cluster's
      * @param location the host address and network namespace of the node
      * @param program the distribution that the node runs; empty for the same build as the process that starts the node

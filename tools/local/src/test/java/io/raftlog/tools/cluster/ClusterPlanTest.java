@@ -55,11 +55,22 @@ class ClusterPlanTest {
     }
 
     @Test
-    void aSixthNodeIsRefused() {
-        ClusterState five = plan(ClusterPlan.MAX_NODES);
+    void fiveNodesFoundALargerClusterAndTheOthersJoin() {
+        ClusterState nine = plan(9);
 
-        assertThatThrownBy(() -> ClusterPlan.nextMember(five)).hasMessageContaining("at most 5 nodes");
-        assertThatThrownBy(() -> plan(6)).hasMessageContaining("1 to 5");
+        assertThat(nine.nodes())
+                .filteredOn(Member::joined)
+                .extracting(Member::id)
+                .containsExactly(6, 7, 8, 9);
+        assertThat(ports(nine)).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aNodeBeyondTheLimitIsRefused() {
+        ClusterState full = plan(ClusterPlan.MAX_NODES);
+
+        assertThatThrownBy(() -> ClusterPlan.nextMember(full)).hasMessageContaining("at most 20 nodes");
+        assertThatThrownBy(() -> plan(21)).hasMessageContaining("1 to 20");
     }
 
     private static ClusterState plan(int nodes) {

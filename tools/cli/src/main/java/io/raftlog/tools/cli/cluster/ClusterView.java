@@ -17,8 +17,13 @@ import org.jspecify.annotations.Nullable;
  * The JSON representation of a cluster.
  *
  * @param metadataLeader the id of the node that leads the metadata group; null if there is no leader
+ * @param voters the nodes that vote in the metadata group; left out if all do, or if they are not known
  */
-public record ClusterView(String clusterId, @Nullable Integer metadataLeader, List<Node> nodes) {
+public record ClusterView(
+        String clusterId,
+        @Nullable Integer metadataLeader,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Integer> voters,
+        List<Node> nodes) {
 
     /**
      * The status of one node.
@@ -106,9 +111,14 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
     record Suspicion(int node, long heartbeatAgeMs, String reason) {}
 
     public static ClusterView of(ClusterDescription cluster) {
+        List<Integer> voters = cluster.nodes().stream()
+                .filter(ClusterDescription.Node::voter)
+                .map(ClusterDescription.Node::nodeId)
+                .toList();
         return new ClusterView(
                 cluster.clusterId(),
                 cluster.metadataLeader().isPresent() ? cluster.metadataLeader().getAsInt() : null,
+                voters.size() == cluster.nodes().size() ? List.of() : voters,
                 cluster.nodes().stream()
                         .map(node -> Node.of(node, suspicions(cluster, node.nodeId())))
                         .toList());
@@ -128,7 +138,8 @@ public record ClusterView(String clusterId, @Nullable Integer metadataLeader, Li
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add(clusterId + "   " + Units.plural(nodes.size(), "node") + " · "
-                + (metadataLeader == null ? "no metadata leader" : "metadata led by node " + metadataLeader));
+                + (metadataLeader == null ? "no metadata leader" : "metadata led by node " + metadataLeader)
+                + (voters.isEmpty() ? "" : " · voters " + voters));
         Table table = new Table(
                 "NODE", "ADDRESS", "RACK", "STATE", "LEADS", "REPLICAS", "UPTIME", "PID", "HEAP", "JAVA", "VERSION");
         for (Node node : nodes) {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
                     + " stops the nodes that it started."
         })
 final class LocalStart extends LocalSubcommand {
-    @Option(names = "--nodes", paramLabel = "N", description = "Nodes of a new cluster, 1 to 5. Default: 3.")
+    @Option(names = "--nodes", paramLabel = "N", description = "Nodes of a new cluster, 1 to 20. Default: 3.")
     @Nullable
     Integer nodes;
 

@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.local;
 
+import io.raftlog.broker.config.FoundingNodes;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.config.TlsSettings;
@@ -65,7 +66,8 @@ public final class SetupCommand extends Subcommand {
             required = true,
             paramLabel = "HOST,..",
             description = "The initial nodes, in the same order on every machine. Prefer host names: IP addresses may"
-                    + " change. Write HOST:PORT for a Raft port other than " + DefaultPorts.RAFT + ".")
+                    + " change. Write HOST:PORT for a Raft port other than " + DefaultPorts.RAFT
+                    + ". The first five found the cluster, and the others join them.")
     String nodes = "";
 
     @Option(
@@ -103,7 +105,7 @@ public final class SetupCommand extends Subcommand {
     /**
      * The command's output with {@code -o json}.
      *
-     * @param others the other nodes of {@code --nodes}
+     * @param others the other founders
      * @param start the command that starts the node
      */
     private record SetupView(String file, String clusterId, int nodeId, List<Other> others, String start) {
@@ -125,11 +127,12 @@ public final class SetupCommand extends Subcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        List<NodeAddress> founders =
+        List<NodeAddress> listed =
                 Arrays.stream(nodes.split(",", -1)).map(SetupCommand::address).toList();
-        NodeAddress own = host == null ? thisMachine(founders) : address(host);
+        List<NodeAddress> founders = listed.subList(0, Math.min(listed.size(), FoundingNodes.MAX_NODES));
+        NodeAddress own = host == null ? thisMachine(listed) : address(host);
         boolean isFounder = founders.contains(own);
-        int nodeId = isFounder ? founders.indexOf(own) + 1 : nextNodeId(founders, own);
+        int nodeId = listed.contains(own) ? listed.indexOf(own) + 1 : nextNodeId(founders, own);
 
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("cluster.id", clusterId);
@@ -146,7 +149,7 @@ public final class SetupCommand extends Subcommand {
         if (!isFounder) {
             settings.put("raft.advertised", own.toString());
         }
-        boolean sharesHost = founders.stream()
+        boolean sharesHost = listed.stream()
                 .anyMatch(node -> !node.equals(own) && node.host().equals(own.host()));
         addListeners(settings, sharesHost ? nodeId - 1 : 0);
         Path written = file == null

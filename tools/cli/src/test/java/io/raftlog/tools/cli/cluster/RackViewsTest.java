@@ -67,6 +67,12 @@ class RackViewsTest {
     }
 
     @Test
+    void theVotersAreNamedIfSomeNodesOnlyObserve() {
+        assertThat(ClusterView.of(cluster("a", "b", "c", "a")).lines().get(0)).endsWith("node 1 · voters [1, 2, 3]");
+        assertThat(ClusterView.of(cluster("a", "b", "c")).lines().get(0)).endsWith("node 1");
+    }
+
+    @Test
     void aWarningLeavesTheClusterHealthy() {
         HealthView health = HealthView.of(cluster("a", "a", "b"), List.of());
 
