@@ -171,6 +171,15 @@ class MetadataStateTest {
     }
 
     @Test
+    void theNumberOfNodesIsBounded() {
+        metadata.nodes(RegistrationRules.MAX_NODES);
+
+        Refusal refusal = metadata.refuse(MetadataFixture.registration(RegistrationRules.MAX_NODES + 1, 9400));
+
+        assertThat(refusal.code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
+    }
+
+    @Test
     void placementSkipsAFullNode() {
         metadata.nodes(3);
         metadata.accept(registrationWithCapacity(2, 1));

@@ -21,6 +21,18 @@ class NodeBudgetsTest {
         }
     }
 
+    @Test
+    void theRaftPortGrowsWithTheClusterButNotBeyondItsThreads() {
+        NodeBudgets budgets = NodeBudgets.of(HeapShare.MIN_HEAP, Integer.MAX_VALUE, Settings.DEFAULT);
+
+        budgets.admitPeers(4);
+        assertThat(budgets.peerConnections().limit()).isEqualTo(32);
+        budgets.admitPeers(99);
+        assertThat(budgets.peerConnections().limit()).isGreaterThan(4 * 99);
+        budgets.admitPeers(1_000);
+        assertThat(budgets.peerConnections().limit()).isEqualTo(1_024);
+    }
+
     private static long sum(Set<HeapShare> shares, long heap) {
         return shares.stream().mapToLong(share -> share.bytes(heap)).sum();
     }

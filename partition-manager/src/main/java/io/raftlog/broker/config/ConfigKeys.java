@@ -128,7 +128,7 @@ public final class ConfigKeys {
                     ConfigDef.NO_DEFAULT_VALUE,
                     ConfigRules.foundingNodes(),
                     HIGH,
-                    "The one to five nodes that found the cluster and vote in its metadata group, with the addresses of"
+                    "The one to five nodes that found the cluster and are its first voters, with the addresses of"
                             + " their Raft ports: 1@10.0.0.1:9501,2@10.0.0.2:9501,3@10.0.0.3:9501. The same on all"
                             + " nodes, and fixed by the first start. A node that is not among them joins them when it"
                             + " starts; such a node may list any of the cluster's nodes.")

@@ -68,12 +68,13 @@ public final class MetadataRole implements AutoCloseable {
      * Gives a node without a replica its first role. In a cluster where all nodes vote, it opens an empty replica.
      *
      * @param version the metadata version that includes this node's registration
-     * @return false if no node that has this version responds
+     * @return false if the other nodes cannot tell yet
      */
     boolean enter(long version) throws IOException, InterruptedException {
         if (!replica.isObserver() && !group.feed().isActive()) {
             Optional<VoterView> view = queries.ask().filter(known -> known.getVersion() >= version);
-            if (view.isEmpty()) {
+            // Only the leader can tell whether a configuration that has this node is the current one.
+            if (view.isEmpty() || (votesIn(view.get()) && !view.get().getSettled())) {
                 return false;
             }
             // A founding node is among the voters before it has a replica.

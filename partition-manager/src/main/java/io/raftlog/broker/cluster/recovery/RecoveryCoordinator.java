@@ -184,8 +184,8 @@ public final class RecoveryCoordinator {
                 .orElseThrow(() -> new RequestException(
                         ErrorCode.RECOVERY_REFUSED,
                         "none of the nodes that respond, " + surveys.keySet() + ", has the metadata of the cluster",
-                        "start a node that has its data directory; if none is left, restore a backup into a new"
-                                + " cluster"));
+                        "start a voter of the metadata group that has its data directory; if none is left, restore"
+                                + " a backup into a new cluster"));
     }
 
     /** @param code the error to throw if sending fails; it tells the client whether the recovery may have begun */

@@ -30,6 +30,20 @@ class FailoverElectionTest {
         assertThat(retriesAfter(34, 1_000)).isEqualTo(34);
     }
 
+    @Test
+    void onlyTheVotersOfTheSuspectsGroupsAreAskedForPreVotes() {
+        var last = new EntryPosition(4, 9);
+        var election = new FailoverElection(2, DEAD, SETTINGS, () -> 0);
+        election.observe(
+                List.of(
+                        new ElectableReplica(new UUID(7, 1), DEAD, Set.of(DEAD, 2, 3), last, false),
+                        new ElectableReplica(new UUID(7, 2), DEAD, Set.of(DEAD, 2, 4), last, false),
+                        new ElectableReplica(new UUID(7, 3), 5, Set.of(DEAD, 2, 5), last, false)),
+                0);
+
+        assertThat(election.otherVoters(election.preVotesToRequest(50))).containsExactlyInAnyOrder(3, 4);
+    }
+
     /** Returns the number of groups whose election is retried {@code ms} milliseconds after a failed first attempt. */
     private static int retriesAfter(int groups, long ms) {
         List<ElectableReplica> replicas = IntStream.range(0, groups)
