@@ -20,7 +20,7 @@ public final class FetchReply<B> implements AutoCloseable {
      *
      * @param failure why the partition cannot be read; then there are no batches
      * @param highWatermark 0 if this node has no replica of the partition
-     * @param leaderEpoch the epoch in which this node leads; 0 if unknown
+     * @param leaderEpoch the epoch of the leader, which is this node or has leased the partition to it; 0 if unknown
      * @param aborted the transactions whose records a {@code READ_COMMITTED} consumer must skip; empty for other
      *     consumers
      * @param preferredReadReplica the node that the client should fetch from instead, in which case there are no

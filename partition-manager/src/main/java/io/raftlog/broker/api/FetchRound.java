@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -141,8 +142,9 @@ final class FetchRound {
                     refused(target, truncated.get().refusal(), truncated.get()));
         }
         int epoch = partition.leadingEpoch();
-        if (epoch == 0 && replicas.leases().tryUse(target)) {
-            return CompletableFuture.completedFuture(findAsFollower(partition, target));
+        OptionalInt leaseEpoch = epoch == 0 ? replicas.leases().tryUse(target) : OptionalInt.empty();
+        if (leaseEpoch.isPresent()) {
+            return CompletableFuture.completedFuture(findAsFollower(partition, target, leaseEpoch.getAsInt()));
         }
         Selection selection = target.rack()
                 .filter(rack -> epoch != 0)
@@ -171,12 +173,13 @@ final class FetchRound {
         throw new AssertionError(result);
     }
 
-    private Fetched<StoredBatches> findAsFollower(LocalPartition partition, FetchRequest.Target target) {
+    private Fetched<StoredBatches> findAsFollower(
+            LocalPartition partition, FetchRequest.Target target, int leaderEpoch) {
         FetchResult result = partition.fetchAsFollower(
                 target.offset(), Math.min(MAX_PARTITION_BYTES, limit(target)), request.isolation());
         if (result instanceof FetchResult.Fetched fetched) {
             changes.add(() -> partition.readableAsFollower(readableEnd(fetched), request.isolation()));
-            return collect(target, fetched, /* leaderEpoch= */ 0, /* preferredReadReplica= */ 0);
+            return collect(target, fetched, leaderEpoch, /* preferredReadReplica= */ 0);
         }
         var error = (FetchResult.Refused) result;
         if (target.offset() > error.highWatermark()) {

@@ -13,6 +13,7 @@ import io.raftlog.peer.v1.ReadLeaseResponse.Outcome;
 import io.raftlog.raft.PeerPort;
 import java.time.Duration;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -76,21 +77,21 @@ public final class ReadLeases {
         return previous != null && previous.used().get() ? Outcome.IN_USE : Outcome.ACCEPTED;
     }
 
-    /** Returns whether this node may serve the fetch as a follower. If so, the lease counts as used. */
-    boolean tryUse(FetchRequest.Target target) {
+    /** Uses a lease for a fetch, and returns its leader epoch. Empty if this node may not serve it as a follower. */
+    OptionalInt tryUse(FetchRequest.Target target) {
         if (target.rack().filter(rack -> rack.contains(nodeId, routing.image())).isEmpty()) {
-            return false;
+            return OptionalInt.empty();
         }
         Lease lease = leases.get(target.partition());
         if (lease == null || isExpired(lease) || !follows(target.partition(), lease.leader())) {
-            return false;
+            return OptionalInt.empty();
         }
         // A consumer with another epoch must have its offset validated by the leader first (KIP-320).
         if (target.leaderEpoch() > 0 && target.leaderEpoch() != lease.leader().epoch()) {
-            return false;
+            return OptionalInt.empty();
         }
         lease.used().set(true);
-        return true;
+        return OptionalInt.of(lease.leader().epoch());
     }
 
     private boolean isExpired(Lease lease) {

@@ -63,6 +63,15 @@ class FollowerFetchTest {
         assertThat(leader.announcements).isPositive();
     }
 
+    /** Without an epoch, the consumer could not detect a later truncation. */
+    @Test
+    void aConsumerThatBeginsAtAFollowerLearnsTheLeaderEpoch() {
+        fetch(atLeader, 0);
+
+        assertThat(poll(atFollower, target(0, NEAR), Duration.ZERO).join().leaderEpoch())
+                .isEqualTo(leader.leaderEpoch);
+    }
+
     @Test
     void otherConsumersReadFromTheLeaderAndCauseNoOffer() {
         List<Optional<Rack>> racks = List.of(
