@@ -86,7 +86,7 @@ final class ReplicaMoves {
                 || !current.equals(move.from())
                 || (target.size() != current.size() && target.size() != current.size() + 1)
                 || Set.copyOf(target).size() != target.size()
-                || !without(target, current).stream().allMatch(draft::isActive)) {
+                || !without(target, current).stream().allMatch(nodeId -> mayReceive(move.partition(), nodeId))) {
             return false;
         }
         if (target.size() == current.size()) {
@@ -94,9 +94,12 @@ final class ReplicaMoves {
         }
         RegisteredTopic topic = draft.before().topic(move.partition().topicId()).orElseThrow();
         return target.size() <= topic.replicationFactor()
-                && target.subList(0, current.size()).equals(current)
-                // The log of an obsolete replica that is not deleted yet may conflict with the recovered log.
-                && !draft.membership().hasLeft(move.partition(), target.get(current.size()));
+                && target.subList(0, current.size()).equals(current);
+    }
+
+    /** The log of an obsolete replica that is not deleted yet may conflict with a recovered log. */
+    private boolean mayReceive(PartitionId partition, int nodeId) {
+        return draft.isActive(nodeId) && !draft.membership().hasLeft(partition, nodeId);
     }
 
     /** Whether the nodes that a repair empties have not become active again. */

@@ -108,12 +108,20 @@ class ClusterMembershipProperties {
 
         /** Completes all reassignments by reporting their steps. Fails if they do not terminate. */
         void finish() {
-            metadata.plan();
+            deleteAndPlan();
             for (int i = 0; !image().membership().reassignments().isEmpty(); i++) {
                 assertThat(i).as("steps to the end of %s", image().membership()).isLessThan(10_000);
                 image().membership().reassignments().values().forEach(step -> metadata.accept(Commands.stepDone(step)));
-                metadata.plan();
+                deleteAndPlan();
             }
+        }
+
+        private void deleteAndPlan() {
+            image().membership()
+                    .departed()
+                    .forEach((id, nodeIds) ->
+                            nodeIds.forEach(nodeId -> metadata.accept(Commands.replicaDeleted(id, nodeId))));
+            metadata.plan();
         }
 
         List<Command> evenOut() {

@@ -147,6 +147,47 @@ class PlanTest {
     }
 
     @Test
+    void aQueuedRepairGetsAnotherReceiverIfItsReplicaDoesNotFit() {
+        PartitionId id = cluster.add(5).create(List.of(List.of(1, 2, 3))).partitionId(0);
+        cluster.apply(Commands.drainNode(3));
+        cluster.plan(PlanInputs.NONE);
+
+        cluster.finish(inputs(Set.of(), Map.of(4, 5 * MIB), Map.of(id, 50 * MIB)));
+
+        assertThat(cluster.image().replicas(id)).containsExactly(1, 2, 5);
+    }
+
+    @Test
+    void copiesStartOnlyIfTheyFitTogether() {
+        RegisteredTopic topic = cluster.add(3).create(2, 3);
+        cluster.add(1).apply(Commands.drainNode(3));
+        cluster.plan(PlanInputs.NONE);
+        PlanInputs inputs = inputs(
+                Set.of(), Map.of(4, 80 * MIB), Map.of(topic.partitionId(0), 50 * MIB, topic.partitionId(1), 50 * MIB));
+
+        cluster.plan(inputs);
+        cluster.plan(inputs);
+
+        assertThat(cluster.copying()).hasSize(1);
+    }
+
+    @Test
+    void aNodeGetsAReplicaBackOnlyAfterItHasDeletedTheObsoleteOne() {
+        PartitionId id = cluster.add(4).create(List.of(List.of(1, 2, 3))).partitionId(0);
+        cluster.apply(Commands.moveReplicas(List.of(Commands.move(id, List.of(1, 2, 4)))));
+        cluster.plan(PlanInputs.NONE);
+        cluster.apply(Commands.stepDone(reassignment(id)));
+        cluster.apply(Commands.drainNode(4));
+
+        assertThat(RepairPlan.of(cluster.image(), PlanInputs.NONE).stranded()).containsExactly(id);
+        var back = new PlannedMove(id, List.of(1, 2, 4), List.of(1, 2, 3), Reassignment.Reason.DRAIN);
+        assertSkippedAfter(Commands.barrier(), Commands.planMoves(List.of(back)).get(0));
+
+        cluster.finish(PlanInputs.NONE);
+        assertThat(cluster.image().replicas(id)).containsExactly(1, 2, 3);
+    }
+
+    @Test
     void aPlanThatTheMetadataHasOvertakenChangesNothing() {
         PartitionId id = cluster.add(5).create(List.of(List.of(1, 2, 3))).partitionId(0);
         cluster.apply(Commands.drainNode(3));

@@ -91,6 +91,9 @@ final class PlannedCluster {
             long before = image().version();
             plan(inputs);
             copying().forEach(step -> apply(Commands.stepDone(step)));
+            image().membership()
+                    .departed()
+                    .forEach((id, nodeIds) -> nodeIds.forEach(nodeId -> apply(Commands.replicaDeleted(id, nodeId))));
             if (image().version() == before) {
                 return round;
             }

@@ -4,6 +4,7 @@ import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.NodeLevels;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.format.Format;
+import io.raftlog.metadata.ClusterMembership;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.NodeState;
@@ -139,7 +140,7 @@ public final class MembershipHandler {
         }
         RepairPlan plan = RepairPlan.of(after, PlanInputs.NONE);
         List<PartitionId> stranded = plan.stranded().stream()
-                .filter(partition -> after.replicas(partition).contains(nodeId))
+                .filter(partition -> after.replicas(partition).contains(nodeId) && !hasReceiverSoon(partition, after))
                 .toList();
         if (!stranded.isEmpty()) {
             throw new RequestException(
@@ -166,6 +167,16 @@ public final class MembershipHandler {
     public CompletableFuture<PauseMovesResponse> pauseMoves(PauseMovesRequest request) {
         return metadata.change(Commands.pauseMoves(request.getPaused()))
                 .thenApply(after -> PauseMovesResponse.getDefaultInstance());
+    }
+
+    /** Whether a node can take a replica once it has deleted its obsolete one, or has got the metadata again. */
+    private static boolean hasReceiverSoon(PartitionId partition, MetadataImage image) {
+        ClusterMembership membership = image.membership();
+        return image.nodes().keySet().stream()
+                .filter(nodeId -> membership.state(nodeId) == NodeState.ACTIVE
+                        && !image.replicas(partition).contains(nodeId))
+                .anyMatch(nodeId -> membership.hasLeft(partition, nodeId)
+                        || membership.lostMetadata().containsKey(nodeId));
     }
 
     /** Raises the cluster level to the highest one that every node supports. */

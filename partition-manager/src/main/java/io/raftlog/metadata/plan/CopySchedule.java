@@ -34,6 +34,8 @@ public final class CopySchedule {
     private final PlanInputs inputs;
     private final Map<Integer, Long> receiving = new HashMap<>();
     private final Map<Integer, Long> sending = new HashMap<>();
+    /** The disk space that the copies in flight need on each receiver. */
+    private final Map<Integer, Long> reserved = new HashMap<>();
 
     private CopySchedule(MetadataImage image, PlanInputs inputs) {
         this.image = image;
@@ -58,7 +60,8 @@ public final class CopySchedule {
         List<Reassignment> started = new ArrayList<>();
         for (Copy copy : queued) {
             if (receiving.getOrDefault(copy.step().incoming(), 0L) < MAX_RECEIVING_BYTES
-                    && sending.getOrDefault(copy.source(), 0L) < MAX_SENDING_BYTES) {
+                    && sending.getOrDefault(copy.source(), 0L) < MAX_SENDING_BYTES
+                    && fits(copy.step())) {
                 count(copy);
                 started.add(copy.step());
             }
@@ -77,10 +80,16 @@ public final class CopySchedule {
 
     private boolean mayStart(Reassignment step) {
         // While a move is queued, a repair can still choose another receiver.
-        return (!step.yieldsToRepair() || inputs.mayReceive(step.incoming())) && !inputs.lacksMajority(voters(step));
+        return (!step.yieldsToRepair() || inputs.mayReceive(step)) && !inputs.lacksMajority(voters(step));
+    }
+
+    private boolean fits(Reassignment step) {
+        long needed = reserved.getOrDefault(step.incoming(), 0L) + inputs.sizeOf(step.partition());
+        return !step.yieldsToRepair() || needed < inputs.roomOn(step.incoming());
     }
 
     private void count(Copy copy) {
+        reserved.merge(copy.step().incoming(), inputs.sizeOf(copy.step().partition()), Long::sum);
         receiving.merge(copy.step().incoming(), copy.bytes(), Long::sum);
         if (!inputs.silent().contains(copy.step().incoming())) {
             sending.merge(copy.source(), copy.bytes(), Long::sum);

@@ -10,6 +10,7 @@ import io.raftlog.metadata.ReplicaPlacement;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -86,7 +88,11 @@ final class Layout {
         }
 
         boolean mayReceive(Partition partition) {
-            return available && replicas < capacity && roomBytes > partition.bytes && !partition.nodes.contains(this);
+            return available
+                    && replicas < capacity
+                    && roomBytes > partition.bytes
+                    && !partition.nodes.contains(this)
+                    && !partition.departed.contains(id);
         }
     }
 
@@ -95,11 +101,15 @@ final class Layout {
         /** The replicas in the image. */
         final List<Integer> current;
 
+        /** The nodes that have not yet deleted an obsolete replica, whose log may conflict with a recovered one. */
+        private final Set<Integer> departed;
+
         final long bytes;
         /** The planned replicas, the preferred leader first. */
         List<Node> nodes = List.of();
 
-        private Partition(PartitionId id, List<Integer> current, long bytes) {
+        private Partition(PartitionId id, List<Integer> current, Set<Integer> departed, long bytes) {
+            this.departed = departed;
             this.id = id;
             this.current = current;
             this.bytes = bytes;
@@ -162,7 +172,8 @@ final class Layout {
                 var partition = new Partition(
                         id,
                         topic.partitions().get(number).replicas(),
-                        inputs.sizes().getOrDefault(id, 0L));
+                        image.membership().departed().getOrDefault(id, Collections.emptySortedSet()),
+                        inputs.sizeOf(id));
                 partitions.put(id, partition);
                 assign(partition, targets.getOrDefault(id, partition.current));
             }

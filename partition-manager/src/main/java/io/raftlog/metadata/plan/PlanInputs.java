@@ -44,6 +44,16 @@ public record PlanInputs(
         return !silent.contains(nodeId) && roomOn(nodeId) > 0;
     }
 
+    /** The size of a replica; 0 if it is unknown. */
+    long sizeOf(PartitionId partition) {
+        return sizes.getOrDefault(partition, 0L);
+    }
+
+    /** Whether the receiver of a move responds, and has room for its replica. */
+    boolean mayReceive(Reassignment step) {
+        return mayReceive(step.incoming()) && roomOn(step.incoming()) > sizeOf(step.partition());
+    }
+
     List<Integer> responding(List<Integer> nodeIds) {
         return nodeIds.stream().filter(nodeId -> !silent.contains(nodeId)).toList();
     }

@@ -93,7 +93,7 @@ public record RepairPlan(List<PlannedMove> moves, List<PartitionId> stranded) {
 
     /** Whether a queued move gives way, because it repairs nothing or because its receiver cannot take it. */
     private static boolean isReplaced(Reassignment step, PlanInputs inputs) {
-        return step.yieldsToRepair() && (!step.reason().isRepair() || !inputs.mayReceive(step.incoming()));
+        return step.yieldsToRepair() && (!step.reason().isRepair() || !inputs.mayReceive(step));
     }
 
     private static Optional<PlannedMove> replenish(Partition partition, Layout layout, MetadataImage image) {
@@ -101,12 +101,10 @@ public record RepairPlan(List<PlannedMove> moves, List<PartitionId> stranded) {
                 >= image.topic(partition.topicId()).orElseThrow().replicationFactor()) {
             return Optional.empty();
         }
-        // The log of an obsolete replica that is not deleted yet may conflict with the recovered log.
-        return layout.receiver(partition, null, node -> !image.membership().hasLeft(partition.id, node.id))
-                .map(incoming -> {
-                    layout.add(partition, incoming);
-                    return partition.toMove(Reassignment.Reason.REPLENISH);
-                });
+        return layout.receiver(partition, null, node -> true).map(incoming -> {
+            layout.add(partition, incoming);
+            return partition.toMove(Reassignment.Reason.REPLENISH);
+        });
     }
 
     private static Optional<PlannedMove> evacuate(
