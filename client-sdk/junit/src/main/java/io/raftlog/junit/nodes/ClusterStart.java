@@ -25,9 +25,11 @@ record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup
 
     /** Starts a cluster and waits until every node is ready. */
     static ClusterStart of(int nodes, boolean secure) {
-        requireMemory(nodes, availableBytes());
         try {
-            return AnyPorts.start(firstPort -> inNewFolder(nodes, secure, firstPort));
+            LocalCluster.Layout layout =
+                    LocalCluster.Layout.DEFAULT.withNodes(nodes).withSecure(secure);
+            requireMemory(nodes, availableBytes());
+            return AnyPorts.start(firstPort -> inNewFolder(layout.withFirstPort(firstPort)));
         } catch (LocalClusterException e) {
             throw LocalTestNodes.failure("the cluster of " + nodes + " nodes does not start", e);
         } catch (IOException | IllegalArgumentException e) {
@@ -35,13 +37,11 @@ record ClusterStart(LocalCluster cluster, ProxiedNetwork network, ClusterCleanup
         }
     }
 
-    private static ClusterStart inNewFolder(int nodes, boolean secure, int firstPort) throws IOException {
-        LocalCluster.Layout layout =
-                LocalCluster.Layout.DEFAULT.withNodes(nodes).withSecure(secure).withFirstPort(firstPort);
+    private static ClusterStart inNewFolder(LocalCluster.Layout layout) throws IOException {
         LocalCluster cluster = LocalCluster.create(Files.createTempDirectory("raftlog-junit-"), layout);
         ClusterCleanup cleanup = ClusterCleanup.over(cluster.root());
         ClusterStart start =
-                new ClusterStart(cluster, ProxiedNetwork.of(cluster, LocalCluster.HOST, firstPort), cleanup);
+                new ClusterStart(cluster, ProxiedNetwork.of(cluster, LocalCluster.HOST, layout.firstPort()), cleanup);
         try {
             cluster.start(START_TIMEOUT, ready -> {});
             return start;
