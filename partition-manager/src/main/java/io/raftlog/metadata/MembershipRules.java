@@ -150,7 +150,10 @@ final class MembershipRules {
                             + " replaced",
                     "see the progress: raftlog partition list");
         }
-        if (membership.state(inProgress.outgoing()) != NodeState.ACTIVE) {
+        // A repair may be stuck on its receiver. After the cancellation the planner chooses again.
+        boolean startedRepair = membership.state(inProgress.outgoing()) == NodeState.DOWN
+                && inProgress.phase() == Reassignment.Phase.ADDING;
+        if (membership.state(inProgress.outgoing()) != NodeState.ACTIVE && !startedRepair) {
             return draft.refused(inactive(inProgress.outgoing()));
         }
         moves.cancel(inProgress);

@@ -137,7 +137,11 @@ public enum ErrorCode {
             false,
             NO_REQUEST,
             "A node has been silent for node.down.after.ms, so its replicas are created elsewhere."),
-    REPAIR_BLOCKED(4051, false, NO_REQUEST, "The replicas of a silent node cannot be created elsewhere."),
+    REPAIR_BLOCKED(
+            4051,
+            false,
+            NO_REQUEST,
+            "Replicas that must leave their node, or are missing, cannot be created elsewhere."),
     MOVES_PAUSED(4052, false, NO_REQUEST, "An operator has paused the moves of replicas, repairs included."),
 
     TIMED_OUT(5001, true, UNKNOWN, "The request timed out; it may have taken effect."),

@@ -1,6 +1,7 @@
 package io.raftlog.metadata.plan;
 
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.NodeState;
 import io.raftlog.metadata.Reassignment;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -74,7 +75,11 @@ public final class CopySchedule {
         return switch (step.reason()) {
             case REBUILD, REPLENISH -> false;
             case REQUESTED, DRAIN -> image.membership().movesPaused();
-            case NODE_DOWN, BALANCE -> image.membership().movesPaused() || inputs.networkFault();
+            case BALANCE -> image.membership().movesPaused() || inputs.networkFault();
+            // An operator who removes the node meanwhile has asked for the move.
+            case NODE_DOWN ->
+                image.membership().movesPaused()
+                        || (inputs.networkFault() && image.membership().state(step.outgoing()) == NodeState.DOWN);
         };
     }
 

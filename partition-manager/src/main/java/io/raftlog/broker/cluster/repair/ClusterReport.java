@@ -1,6 +1,7 @@
 package io.raftlog.broker.cluster.repair;
 
 import io.raftlog.model.PartitionId;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -20,7 +21,8 @@ record ClusterReport(Map<Integer, NodeReport> nodes, Map<PartitionId, Long> size
     static ClusterReport of(Map<Integer, NodeReport> nodes) {
         Map<PartitionId, Long> sizes = new HashMap<>();
         nodes.values().forEach(node -> node.sizes().forEach((id, bytes) -> sizes.merge(id, bytes, Math::max)));
-        return new ClusterReport(Map.copyOf(nodes), Map.copyOf(sizes));
+        // Map.copyOf probes linearly, which is slow for the consecutive hash codes of a topic's partitions.
+        return new ClusterReport(Map.copyOf(nodes), Collections.unmodifiableMap(sizes));
     }
 
     boolean isReady(int nodeId) {

@@ -10,6 +10,7 @@ import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RepairRules;
 import io.raftlog.metadata.plan.PlanInputs;
 import io.raftlog.metadata.plan.RebalancePlan;
+import io.raftlog.metadata.plan.RepairPlan;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Decides when a node is down, when it has returned, and when the cluster balances itself. The planner decides where
@@ -40,6 +42,9 @@ public final class RepairController {
 
     /** A smaller difference in bytes is not worth a copy, however small the nodes are. */
     private static final long MIN_UNEVEN_BYTES = 1L << 30;
+
+    /** A search for stalled moves visits all partitions, so it runs only after this long without a copy. */
+    private static final long STALL_CHECK_INTERVAL_MS = 30_000;
 
     /**
      * What the metadata leader knows besides the metadata.
@@ -74,10 +79,16 @@ public final class RepairController {
     /** When the balance was last checked, or something prevented a check. */
     private long unsettledAtMs;
 
+    /** When the next search for stalled moves is due, and how many partitions the last one found. */
+    private long stallCheckAtMs;
+
+    private long stalled;
+
     RepairController(RepairSettings settings, long nowMs) {
         this.settings = settings;
         this.countsSinceMs = nowMs;
         this.unsettledAtMs = nowMs;
+        this.stallCheckAtMs = nowMs + STALL_CHECK_INTERVAL_MS;
     }
 
     Decision decide(MetadataImage image, Observation seen) {
@@ -100,11 +111,14 @@ public final class RepairController {
                         || seen.silenceMs().containsKey(id)
                         || !seen.reports().isReady(id));
 
+        Map<Integer, Long> roomBytes = new HashMap<>(seen.reports().roomBytes(nodes));
+        // A node in maintenance may be switched off in the middle of a copy.
+        membership.repair().maintenance().keySet().forEach(id -> roomBytes.put(id, 0L));
         var decision = new Decision(
                 new ArrayList<>(),
                 new PlanInputs(
                         seen.silenceMs().keySet(),
-                        seen.reports().roomBytes(nodes),
+                        roomBytes,
                         seen.reports().sizes(),
                         seen.leaders(),
                         fault.isPresent()),
@@ -115,6 +129,7 @@ public final class RepairController {
             markDown(expected, active.size(), fault, seen, decision);
             balance(image, active, seen, decision);
         }
+        reportStalled(image, seen.nowMs(), decision);
         if (membership.movesPaused()) {
             decision.notices()
                     .add(new StatusNotice(
@@ -124,6 +139,37 @@ public final class RepairController {
                             Severity.WARNING));
         }
         return decision;
+    }
+
+    /** Reports the partitions that wait for a receiver while nothing is being copied. */
+    private void reportStalled(MetadataImage image, long nowMs, Decision decision) {
+        var moves = image.membership().reassignments().values();
+        if (image.membership().movesPaused()
+                || decision.inputs().networkFault()
+                || moves.stream().anyMatch(move -> move.phase() != Reassignment.Phase.QUEUED)) {
+            stalled = 0;
+            stallCheckAtMs = nowMs + STALL_CHECK_INTERVAL_MS;
+        } else if (nowMs >= stallCheckAtMs) {
+            stallCheckAtMs = nowMs + STALL_CHECK_INTERVAL_MS;
+            Map<Integer, Long> room = decision.inputs().roomBytes();
+            stalled = Stream.concat(
+                            RepairPlan.of(image, decision.inputs()).stranded().stream(),
+                            moves.stream()
+                                    .filter(move -> room.getOrDefault(move.incoming(), 0L) <= 0)
+                                    .map(Reassignment::partition))
+                    .distinct()
+                    .count();
+        }
+        if (stalled > 0) {
+            decision.notices()
+                    .add(new StatusNotice(
+                            ErrorCode.REPAIR_BLOCKED,
+                            "receivers",
+                            stalled
+                                    + " partitions wait for a node that can take a replica: the nodes are too few, full, silent or in maintenance",
+                            "add or start a node, or free disk space; see the nodes: raftlog node list",
+                            Severity.WARNING));
+        }
     }
 
     /** Describes the silence if it is too wide for independent failures of machines; empty otherwise. */

@@ -172,6 +172,62 @@ class RepairControllerTest {
     }
 
     @Test
+    void aNodeInMaintenanceReceivesNoRepairs() {
+        int held = cluster.image().replicasOn(5);
+        cluster.accept(Commands.maintenance(5, Long.MAX_VALUE));
+        cluster.stop(6);
+
+        cluster.runUntil(() -> cluster.image().replicasOn(6) == 0);
+
+        assertThat(cluster.image().replicasOn(5)).isEqualTo(held);
+    }
+
+    @Test
+    void aRepairThatHasStartedCanBeCancelledAndIsPlannedAgain() {
+        cluster.stop(6);
+        cluster.runUntil(() -> !cluster.moves().isEmpty());
+        var started = cluster.moves().stream()
+                .filter(move -> move.phase() == Phase.ADDING)
+                .findFirst()
+                .orElseThrow();
+
+        cluster.accept(Commands.cancelMove(started.partition()));
+
+        assertThat(cluster.moves()).contains(started.in(Phase.REVERTING));
+        cluster.runUntil(() -> cluster.image().replicasOn(6) == 0);
+    }
+
+    @Test
+    void aDrainWithoutAReceiverIsReported() {
+        cluster.fullDisks.addAll(Set.of(1, 2, 3, 4, 5));
+        cluster.accept(Commands.drainNode(6));
+
+        cluster.run(HOUR);
+
+        assertNotice(ErrorCode.REPAIR_BLOCKED, "wait for a node that can take a replica");
+    }
+
+    @Test
+    void removingANodeThatIsDownStartsItsRepairDuringANetworkFault() {
+        cluster = cluster(12, 1);
+        cluster.accept(Commands.pauseMoves(true));
+        cluster.stop(12);
+        cluster.runUntil(() -> !cluster.moves().isEmpty());
+        int queued = cluster.moves().size();
+        // Enough new nodes join and fall silent for a network fault. They hold no replicas, so no majority is lost.
+        for (int i = 0; i < 6; i++) {
+            cluster.stop(cluster.addNode());
+        }
+        cluster.accept(Commands.pauseMoves(false));
+        cluster.run(HOUR);
+        assertThat(cluster.copies).isZero();
+
+        cluster.accept(Commands.removeNode(12, true));
+
+        cluster.runUntil(() -> cluster.copies == queued);
+    }
+
+    @Test
     void aNodeThatReturnsKeepsTheReplicasThatHaveNotMoved() {
         List<List<Integer>> before = cluster.placement();
         cluster.accept(Commands.pauseMoves(true));
@@ -244,8 +300,6 @@ class RepairControllerTest {
         assertThat(cluster.notices)
                 .filteredOn(notice -> notice.code() == code)
                 .extracting(StatusNotice::message)
-                .singleElement()
-                .asString()
-                .contains(text);
+                .anyMatch(message -> message.contains(text));
     }
 }

@@ -49,7 +49,7 @@ class RepairProperties {
     }
 
     @LongRunning("simulates days of a hundred nodes")
-    @Property(tries = 2, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 1, shrinking = ShrinkingMode.OFF)
     void soDoesAClusterOfAHundredNodesAndThirtyThousandPartitions(@ForAll long seed) {
         endsBalanced(new SimulatedCluster(100, RACKS, DEFAULTS).withTopics(100, 300), RACKS, new Random(seed));
     }

@@ -16,6 +16,7 @@ import io.raftlog.metadata.plan.Planner;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -86,7 +87,13 @@ final class SimulatedCluster {
         for (int i = 0; i < topics; i++) {
             int number = image().topics().size() + 1;
             accept(Commands.createTopic(
-                    PartitionId.toTopicId(new UUID(number, 0)), "t" + number, partitions, 3, Map.of(), 0, List.of()));
+                    PartitionId.toTopicId(UUID.nameUUIDFromBytes(("t" + number).getBytes(StandardCharsets.UTF_8))),
+                    "t" + number,
+                    partitions,
+                    3,
+                    Map.of(),
+                    0,
+                    List.of()));
         }
         return this;
     }
@@ -247,8 +254,7 @@ final class SimulatedCluster {
                                 .put(partition, bytes));
             }
         });
-        byNode.replaceAll((nodeId, replicas) -> Map.copyOf(replicas));
         sizesByNode = byNode;
-        sizes = Map.copyOf(all);
+        sizes = all;
     }
 }

@@ -67,10 +67,13 @@ final class SdkJsonModule extends SimpleModule {
     @EnumNaming(EnumNamingStrategies.LowerCaseStrategy.class)
     interface LowerCase {}
 
+    @EnumNaming(EnumNamingStrategies.SnakeCaseStrategy.class)
+    interface SnakeCase {}
+
     SdkJsonModule() {
         setMixInAnnotation(ReplicaMove.class, ReplicaMoveFields.class);
         setMixInAnnotation(ReplicaMove.Phase.class, LowerCase.class);
-        setMixInAnnotation(ReplicaMove.Reason.class, LowerCase.class);
+        setMixInAnnotation(ReplicaMove.Reason.class, SnakeCase.class);
         setMixInAnnotation(GroupLag.Partition.class, LagFields.class);
         setMixInAnnotation(OffsetReset.Move.class, MoveFields.class);
         setSerializerModifier(new DurationFields());
