@@ -3,6 +3,7 @@ package io.raftlog.raft.ratis;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.common.Futures;
 import io.raftlog.raft.ProposalRejectedException;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -201,7 +202,7 @@ final class ProposalQueue<T> implements AutoCloseable {
         return new ProposalRejectedException("overloaded: the proposal timed out in the queue");
     }
 
-    private static IllegalStateException closedException() {
-        return new IllegalStateException("the Raft host is closed");
+    private static IOException closedException() {
+        return new IOException("the Raft host is closed");
     }
 }

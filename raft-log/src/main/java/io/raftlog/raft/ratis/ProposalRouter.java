@@ -274,7 +274,7 @@ public final class ProposalRouter {
 
         void send(RaftMember member) {
             if (closed) {
-                result.completeExceptionally(new IllegalStateException("the Raft host is closed"));
+                result.completeExceptionally(new IOException("the Raft host is closed"));
                 return;
             }
             if (result.isDone()) {
@@ -361,7 +361,7 @@ public final class ProposalRouter {
             try {
                 retries.schedule(() -> send(next), delayMs, TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException e) {
-                result.completeExceptionally(new IllegalStateException("the Raft host is closed", e));
+                result.completeExceptionally(new IOException("the Raft host is closed", e));
             }
         }
     }
