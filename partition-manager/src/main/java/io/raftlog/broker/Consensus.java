@@ -79,7 +79,8 @@ record Consensus(
         images.listen(GroupNames.LOG::update);
         // The state machine is replaced whenever this node gets a new replica of the metadata.
         var machine = new AtomicReference<@Nullable MetadataStateMachine>();
-        RaftHost host = startRaft(node, storage, metadataGroupId, leadership, machine);
+        var known = new KnownVoters(new LocalDisk(), storage.directory().root());
+        RaftHost host = startRaft(node, storage, metadataGroupId, leadership, known, machine);
         MetadataFreshness freshness =
                 new MetadataFreshness(() -> images.latest().version(), System::nanoTime);
         Liveness liveness = watchPeers(node, host, metadataGroupId, freshness);
@@ -90,7 +91,6 @@ record Consensus(
         node.notices().add(quarantined::notices);
         node.notices().add(() -> NodeNotices.staleMetadata(config.nodeId(), freshness));
         PeerPort port = host.peers().port();
-        var known = new KnownVoters(new LocalDisk(), storage.directory().root());
         HostedMetadataGroup metadata = new HostedMetadataGroup(
                 host,
                 metadataGroupId,
@@ -158,6 +158,7 @@ record Consensus(
             Storage storage,
             UUID metadataGroupId,
             MetadataLeadership leadership,
+            KnownVoters voters,
             AtomicReference<@Nullable MetadataStateMachine> metadata)
             throws NodeStartException {
         NodeConfig config = node.config();
@@ -176,6 +177,7 @@ record Consensus(
                                 config.clusterId(),
                                 metadataGroupId,
                                 storage.generation().contacts(config.foundingNodes()),
+                                voters,
                                 node.images()::latest,
                                 storage.generation(),
                                 node.security())),

@@ -128,7 +128,10 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         MetadataReply reply = images.apply(position.index(), state, decoded);
         applied = position;
         RaftGroupHandle members = group;
-        if (members != null && (state.image().version() != before || reply instanceof MetadataReply.Transactions)) {
+        boolean awaited = state.image().version() != before
+                || reply instanceof MetadataReply.Transactions
+                || (decoded.hasBarrier() && mayHaveObservers());
+        if (members != null && awaited) {
             members.announceCommit(position.index()); // Requests on other nodes wait for this change.
         }
         addToFeed(position.index(), decoded, command);
@@ -137,10 +140,14 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
                 : MetadataCodec.encodeReply(reply);
     }
 
+    private boolean mayHaveObservers() {
+        return state.image().nodes().size() > MAX_NODES_WITHOUT_OBSERVERS;
+    }
+
     private void addToFeed(long index, Command decoded, ByteBuffer command) {
         if (!FeedLog.carries(decoded)) {
             feed.skip(index);
-        } else if (state.image().nodes().size() <= MAX_NODES_WITHOUT_OBSERVERS) {
+        } else if (!mayHaveObservers()) {
             feed.reset(index);
         } else {
             feed.add(FeedEntry.newBuilder()
@@ -155,6 +162,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     public synchronized void passed(EntryPosition position) {
         if (!isApplied(position)) {
             applied = position;
+            images.offer(position.index(), state);
             feed.announce(position.index());
         }
     }

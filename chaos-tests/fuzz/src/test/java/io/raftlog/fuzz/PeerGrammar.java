@@ -19,6 +19,7 @@ import io.raftlog.metadata.v1.VoterQuery;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.peer.v1.LeaderQuery;
 import io.raftlog.peer.v1.Ping;
+import io.raftlog.peer.v1.ReadLeaseRequest;
 import io.raftlog.peer.v1.RequestPreVotes;
 import io.raftlog.peer.v1.SeedRequest;
 import io.raftlog.protocol.ByteStrings;
@@ -90,6 +91,7 @@ final class PeerGrammar {
         }
         templates.add(call("await-metadata", Int64Value.getDescriptor()));
         templates.add(call("security-status", Empty.getDescriptor()));
+        templates.add(call("read-leases", ReadLeaseRequest.getDescriptor()));
         templates.add(call("metadata-voters", VoterQuery.getDescriptor()));
         templates.add(call("node-report", Empty.getDescriptor()));
         return templates;

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster;
 
+import io.raftlog.broker.cluster.feed.KnownVoters;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.raft.ClusterNodes;
@@ -9,10 +10,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * The nodes whose calls this node's Raft port accepts: the registered nodes, and the founding nodes that were not
- * removed.
+ * The nodes whose calls this node's Raft port accepts: the registered nodes, and the founding nodes and known voters
+ * that were not removed.
  *
  * <p>Thread-safe.
  */
@@ -20,6 +22,7 @@ public record KnownNodes(
         String clusterId,
         UUID metadataGroupId,
         List<RaftMember> founders,
+        KnownVoters voters,
         Supplier<MetadataImage> images,
         Generation fence,
         PeerSecurity security)
@@ -29,7 +32,8 @@ public record KnownNodes(
         MetadataImage image = images.get();
         return image.nodes().containsKey(nodeId)
                 || (!image.membership().removed().containsKey(nodeId)
-                        && founders.stream().anyMatch(founder -> founder.nodeId() == nodeId));
+                        && Stream.concat(founders.stream(), voters.contacts().stream())
+                                .anyMatch(node -> node.nodeId() == nodeId));
     }
 
     @Override

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * halted             why the node halted the last times
  * founded            exists if this node was a founding member of the metadata group
  * joined             exists if this node was added to the metadata group later, or again
- * observer           exists while this node has no replica of the metadata group, and the cluster knows that
+ * observer           exists while this node has no replica of the metadata group on purpose
  * voters             the addresses of the metadata group's voters; exists if this node was ever an observer
  * new-replicas       the replicas of new partitions that were opened, see {@link NewReplicas}
  * generation         exists after a recovery from a lost majority, see {@link Generation}

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Follows the feed of one voter at a time, on a dedicated thread. It changes to the next voter if its source fails, is
- * suspected, has no leader, or is behind this node.
+ * suspected, has no leader, or lags.
  *
  * <p>Thread-safe.
  */
@@ -34,6 +34,9 @@ public final class FeedReceiver implements AutoCloseable {
 
     /** The leader counts as unknown if no voter has named it for this long. */
     private static final Duration LEADER_EXPIRY = Duration.ofSeconds(3);
+
+    /** A voter whose disk has stalled still has a leader. It is left if it lags for this long. */
+    private static final Duration MAX_LAG = Duration.ofSeconds(3);
 
     /** A larger state could not be decoded. */
     private static final long MAX_STATE_BYTES =
@@ -125,6 +128,11 @@ public final class FeedReceiver implements AutoCloseable {
         private Duration backoff = MIN_BACKOFF;
         private String lastError = "";
 
+        /** A commit index that another node has reported, and since when the current source lacks it. */
+        private long awaitedIndex;
+
+        private long awaitedSinceNanos;
+
         void run() {
             // Observers begin with different voters, which spreads the load.
             for (long attempt = nodeId; !cancelled; attempt++) {
@@ -148,6 +156,7 @@ public final class FeedReceiver implements AutoCloseable {
 
         private void follow(RaftMember voter) throws IOException {
             source = voter.nodeId();
+            awaitedIndex = -1;
             port.addNode(voter);
             try (var opened = port.open(voter.nodeId(), FeedSender.METHOD, READ_TIMEOUT)) {
                 stream = opened;
@@ -171,7 +180,15 @@ public final class FeedReceiver implements AutoCloseable {
                 update(() -> copy.apply(response.getChanges()));
             }
             return response.getLeaderId() != 0
-                    && (response.hasChunk() || response.getChanges().getIndex() >= index);
+                    && (response.hasChunk() || keepsUp(response.getChanges().getIndex(), index));
+        }
+
+        private boolean keepsUp(long sourceIndex, long requestedIndex) {
+            if (sourceIndex >= awaitedIndex) {
+                awaitedIndex = voters.view().getIndex();
+                awaitedSinceNanos = System.nanoTime();
+            }
+            return sourceIndex >= requestedIndex && System.nanoTime() - awaitedSinceNanos < MAX_LAG.toNanos();
         }
 
         private ByteString receiveState(FeedResponse first, PeerPort.Stream<FeedRequest, FeedResponse> opened)

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
@@ -33,6 +34,10 @@ public final class FeedSender implements PeerPort.StreamHandler<FeedRequest, Fee
     private static final int MAX_STATE_TRANSFERS = 2;
 
     private static final Duration TRANSFER_QUEUE_TIMEOUT = Duration.ofSeconds(2);
+
+    /** A slower transfer is ended, because other observers wait for its permit. */
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(30);
+
     private static final int CHUNK_BYTES = 1 << 20;
 
     private final Supplier<Optional<MetadataStateMachine>> replica;
@@ -75,9 +80,16 @@ public final class FeedSender implements PeerPort.StreamHandler<FeedRequest, Fee
         if (!transfers.tryAcquire(TRANSFER_QUEUE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
             throw new IOException("this node is already sending its state to " + MAX_STATE_TRANSFERS + " observers");
         }
+        var sent = new CompletableFuture<Void>();
+        sent.orTimeout(TRANSFER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).whenComplete((done, timeout) -> {
+            if (timeout != null) {
+                stream.close();
+            }
+        });
         try {
             send(machine.observerState().orElseThrow(() -> new IOException("this node has no metadata yet")), stream);
         } finally {
+            sent.complete(null);
             transfers.release();
         }
     }

@@ -71,11 +71,13 @@ public record HostedMetadataGroup(
     }
 
     /**
-     * Holds back the reply to a barrier until an observer's copy has all earlier changes. Callers wait only for the
-     * image, but a copy may also lack transactions for seconds, while the observer changes its source.
+     * Holds back the reply to a barrier until this node has all earlier changes. Callers wait only for the
+     * image, but a copy may also lack transactions for seconds, while its node changes its source or its role.
      */
     private CompletableFuture<ByteBuffer> caughtUp(ByteBuffer reply) {
-        if (!feed.isActive() || images.latest().version() == 0) {
+        MetadataImage image = images.latest();
+        boolean allVote = !feed.isActive() && image.nodes().size() <= MetadataStateMachine.MAX_NODES_WITHOUT_OBSERVERS;
+        if (allVote || image.version() == 0) {
             return CompletableFuture.completedFuture(reply);
         }
         return images.atIndex(MetadataCodec.changedIndexOf(reply))

@@ -183,13 +183,14 @@ public final class MetadataReplica {
         return group.newSeed();
     }
 
-    /** Deletes a replica that has left the group. Until the deletion is reported, the replica counts as lost. */
+    /** Deletes a replica that has left the group, and makes this node an observer. */
     synchronized void retire() throws IOException {
         discarded = false;
         group.discard();
+        group.observe();
     }
 
-    /** Records that this node is an observer. It must have no replica, and must have reported a deleted one. */
+    /** Records that this node is an observer. It must have no replica. */
     synchronized void observe() throws IOException {
         group.observe();
     }

@@ -2,7 +2,6 @@ package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.broker.cluster.feed.KnownVoters;
 import io.raftlog.metadata.Commands;
-import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.MetadataSeed;
 import io.raftlog.metadata.MetadataStateMachine;
@@ -15,6 +14,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
@@ -26,12 +26,11 @@ import org.slf4j.LoggerFactory;
  * Makes this node a voter or an observer of the metadata group, as the group's leader wants.
  *
  * <pre>
- * voter ─► replica deleted ─► loss reported ─► observer ─► seed downloaded ─► listener ─► voter
+ * voter ─► replica deleted ─► observer ─► seed downloaded ─► listener ─► voter
  * </pre>
  *
- * <p>A deleted replica has forgotten its votes and entries. So it is reported like a lost one, and the next replica
- * begins with a seed from after the leader has confirmed that the old one is out of the group. The new replica never has
- * a log or a term in which the old one counted; see {@code docs/design/observers.md}.
+ * <p>A deleted replica has forgotten its votes and entries. So the next replica begins with a seed from after the old one
+ * has left the group, and never has a log or a term in which the old one counted; see {@code docs/design/observers.md}.
  *
  * <p>{@link #run} is confined to one thread. The other methods are thread-safe.
  */
@@ -52,9 +51,6 @@ public final class MetadataRole implements AutoCloseable {
     /** The index that {@link #seed} must include. */
     private long seedIndex;
 
-    /** The metadata version that includes the report of the last deleted replica. */
-    private long reportedVersion;
-
     public MetadataRole(
             int nodeId, UUID directoryId, MetadataReplica replica, HostedMetadataGroup group, VoterQueries queries) {
         this.nodeId = nodeId;
@@ -68,13 +64,14 @@ public final class MetadataRole implements AutoCloseable {
      * Gives a node without a replica its first role. In a cluster where all nodes vote, it opens an empty replica.
      *
      * @param version the metadata version that includes this node's registration
-     * @return false if the other nodes cannot tell yet
+     * @return false if the leader cannot tell yet
      */
     boolean enter(long version) throws IOException, InterruptedException {
         if (!replica.isObserver() && !group.feed().isActive()) {
-            Optional<VoterView> view = queries.ask().filter(known -> known.getVersion() >= version);
             // Only the leader can tell whether a configuration that has this node is the current one.
-            if (view.isEmpty() || (votesIn(view.get()) && !view.get().getSettled())) {
+            Optional<VoterView> view =
+                    queries.ask().filter(known -> known.getSettled() && known.getVersion() >= version);
+            if (view.isEmpty()) {
                 return false;
             }
             // A founding node is among the voters before it has a replica.
@@ -92,9 +89,9 @@ public final class MetadataRole implements AutoCloseable {
         return group.known().contacts().stream().anyMatch(voter -> voter.nodeId() != nodeId);
     }
 
-    /** Whether this node votes or is about to. */
+    /** Whether a node that does not vote is about to. In a small cluster all nodes are. */
     public boolean shouldVote() {
-        return wanted || !group.feed().isActive();
+        return wanted || group.images().latest().nodes().size() <= MetadataStateMachine.MAX_NODES_WITHOUT_OBSERVERS;
     }
 
     /** Whether the leader has said that this node was removed. Its entries or its feed may end before they say so. */
@@ -110,6 +107,7 @@ public final class MetadataRole implements AutoCloseable {
     public Duration run(boolean registered) throws InterruptedException {
         if (group.hasVoter(nodeId) && group.replicaLeaderId() != 0) {
             group.feed().stop();
+            wanted = false;
             return INTERVAL;
         }
         try {
@@ -117,7 +115,7 @@ public final class MetadataRole implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (ExecutionException e) {
-            LOG.info("cannot report the deleted replica of the metadata yet: {}", String.valueOf(e.getCause()));
+            LOG.info("cannot change the role in the metadata group yet: {}", String.valueOf(e.getCause()));
             return INTERVAL;
         }
     }
@@ -153,9 +151,7 @@ public final class MetadataRole implements AutoCloseable {
         boolean joining = view.getWanted() && replica.isOpen() && !group.hasVoter(nodeId);
         if (!votesIn(view) && !joining && isCurrent(view)) {
             LOG.info("node {} does not vote in the metadata group: it deletes its replica", nodeId);
-            group.known().save();
-            group.feed().start();
-            replica.retire();
+            retire();
         }
     }
 
@@ -174,23 +170,41 @@ public final class MetadataRole implements AutoCloseable {
             reportLoss();
             return INTERVAL;
         }
-        MetadataImage image = group.images().latest();
-        if (!view.getWanted()
-                || image.version() < reportedVersion
-                || image.membership().lostMetadata().containsKey(nodeId)) {
+        if (!view.getWanted() || (seed == null && !beginSeed())) {
             cancelSeed();
             return INTERVAL;
         }
         return promote(view) ? INTERVAL : SEED_POLL_INTERVAL;
     }
 
+    /** Makes the leader drop this node from the voters, because the replica that it counts on is gone. */
     private void reportLoss() throws IOException, InterruptedException, ExecutionException {
-        if (group.propose(Commands.replaceMetadataReplica(nodeId, directoryId)).get()
-                instanceof MetadataReply.Done done) {
-            reportedVersion = done.version();
-            replica.retire();
-            observe();
+        if (group.propose(Commands.replaceMetadataReplica(nodeId, directoryId)).get() instanceof MetadataReply.Done) {
+            retire();
         }
+    }
+
+    private void retire() throws IOException {
+        group.known().save();
+        group.feed().start();
+        replica.retire();
+    }
+
+    /**
+     * Prepares the download of a seed that is later than all entries that an earlier replica has acknowledged. The
+     * barrier follows those entries, so a view that includes it cannot be from before that replica's removal.
+     */
+    private boolean beginSeed() throws IOException, InterruptedException, ExecutionException {
+        group.propose(Commands.barrier()).get();
+        long barrierIndex = group.images().index();
+        Optional<VoterView> view =
+                queries.ask().filter(now -> now.getSettled() && now.getIndex() >= barrierIndex && !votesIn(now));
+        if (view.isPresent()) {
+            LOG.info("node {} is to vote in the metadata group", nodeId);
+            seed = replica.newSeed();
+            seedIndex = view.get().getIndex();
+        }
+        return view.isPresent();
     }
 
     private void observe() throws IOException {
@@ -199,16 +213,10 @@ public final class MetadataRole implements AutoCloseable {
         group.feed().start();
     }
 
-    /** Downloads a seed, and then opens the replica with it. Returns whether the replica is open. */
+    /** Continues the download of the seed, and then opens the replica with it. Returns whether the replica is open. */
     private boolean promote(VoterView view) throws IOException {
         List<RaftMember> voters = KnownVoters.membersOf(view);
-        MetadataSeed download = seed;
-        if (download == null) {
-            LOG.info("node {} is to vote in the metadata group", nodeId);
-            download = replica.newSeed();
-            seed = download;
-            seedIndex = group.images().index();
-        }
+        MetadataSeed download = Objects.requireNonNull(seed);
         List<Integer> leaderFirst = voters.stream()
                 .map(RaftMember::nodeId)
                 .sorted(Comparator.comparing(id -> id != view.getLeaderId()))

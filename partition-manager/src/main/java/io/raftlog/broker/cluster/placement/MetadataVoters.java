@@ -92,7 +92,7 @@ public final class MetadataVoters {
             remove(gone.get(), image, status, voters);
             return;
         }
-        Set<Integer> wanted = VoterChoice.of(image, voters, nodeId, available);
+        Set<Integer> wanted = VoterChoice.of(image, voters, nodeId, VoterChoice.available(image, status, available));
         Optional<Integer> leaving = voters.stream()
                 .filter(id -> id != nodeId && !wanted.contains(id))
                 .min(Comparator.comparing((Integer id) -> available.test(id)).thenComparing(id -> id));

@@ -3,6 +3,7 @@ package io.raftlog.broker.cluster.placement;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataStateMachine;
 import io.raftlog.metadata.NodeState;
+import io.raftlog.raft.RaftGroupStatus;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -21,7 +22,19 @@ final class VoterChoice {
 
     private static final int MIN_VOTERS = MetadataStateMachine.MAX_NODES_WITHOUT_OBSERVERS;
 
+    /** A founding node that has not registered counts as gone if the leader has not heard it for this long. */
+    private static final long FOUNDER_TIMEOUT_MS = 60_000;
+
     private VoterChoice() {}
+
+    /** Extends a test by heartbeats to founding nodes that have not registered, which only Raft's leader hears. */
+    static IntPredicate available(MetadataImage image, RaftGroupStatus leader, IntPredicate registered) {
+        return id -> image.node(id).isPresent()
+                ? registered.test(id)
+                : leader.followers().stream()
+                        .noneMatch(
+                                follower -> follower.nodeId() == id && follower.lastContactMs() > FOUNDER_TIMEOUT_MS);
+    }
 
     /**
      * Returns the nodes that should vote.
@@ -49,7 +62,8 @@ final class VoterChoice {
 
         Map<String, Integer> chosenInRack = new HashMap<>();
         Comparator<Integer> preference = Comparator.comparing(
-                        (Integer id) -> image.node(id).isPresent())
+                        (Integer id) -> image.node(id).isEmpty() && !available.test(id))
+                .thenComparing(id -> image.node(id).isPresent())
                 .thenComparing(id -> image.membership().state(id) != NodeState.ACTIVE)
                 .thenComparing(id -> racksKnown ? chosenInRack.getOrDefault(image.rackOf(id), 0) : 0)
                 .thenComparing(id -> !voters.contains(id))

@@ -92,7 +92,8 @@ public final class VoterQueries {
                 .setIndex(status.get().commitIndex())
                 .setSettled(settled)
                 .setWanted(settled
-                        && VoterChoice.of(image, voters, nodeId, available).contains(caller));
+                        && VoterChoice.of(image, voters, nodeId, VoterChoice.available(image, status.get(), available))
+                                .contains(caller));
         for (RaftMember member : group.members()) {
             if (voters.contains(member.nodeId())) {
                 view.addVotersBuilder()

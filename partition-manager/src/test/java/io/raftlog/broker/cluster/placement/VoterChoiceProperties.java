@@ -63,6 +63,14 @@ class VoterChoiceProperties {
                 .containsExactly(1, 2, 3, 4);
     }
 
+    @Example
+    void aFounderThatNeverRegistersIsReplacedOnceItIsSilent() {
+        MetadataImage image = cluster(List.of("a", "a", "a")).image();
+
+        assertThat(VoterChoice.of(image, Set.of(1, 2, 9), 1, id -> true)).containsExactly(1, 2, 9);
+        assertThat(VoterChoice.of(image, Set.of(1, 2, 9), 1, id -> id != 9)).containsExactly(1, 2, 3);
+    }
+
     private static MemoryMetadata cluster(List<String> racks) {
         var metadata = new MemoryMetadata(0);
         for (int id = 1; id <= racks.size(); id++) {
