@@ -163,10 +163,11 @@ class AdminTest {
     void aChangeWithoutAResponseHasAnUnknownOutcome() {
         cluster.clock().freeze();
         // The client probes a node before it sends a change. After that probe, pause all nodes and use up all but one
-        // second of the request timeout.
+        // second of the request timeout. The pause comes first, because the jump of the clock starts a hedged probe,
+        // whose response would use up the time again.
         cluster.onResponse(response -> {
-            cluster.clock().advance(cluster.config().requestTimeout().minusSeconds(1));
             IntStream.rangeClosed(1, 3).forEach(id -> cluster.node(id).pause());
+            cluster.clock().advance(cluster.config().requestTimeout().minusSeconds(1));
             return response;
         });
 
