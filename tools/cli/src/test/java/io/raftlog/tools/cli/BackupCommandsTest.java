@@ -303,7 +303,7 @@ class BackupCommandsTest {
                 new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
             producer.initTransactions();
             producer.beginTransaction();
-            producer.send(new ProducerRecord<>("paid", "aborted"));
+            producer.send(new ProducerRecord<>("paid", "aborted")).get();
             producer.abortTransaction();
             producer.beginTransaction();
             producer.send(new ProducerRecord<>("paid", "open")).get();
