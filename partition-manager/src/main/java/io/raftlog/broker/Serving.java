@@ -53,6 +53,7 @@ import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.LogPolicies;
+import io.raftlog.broker.transaction.TransactionCapacity;
 import io.raftlog.broker.transaction.TransactionCommands;
 import io.raftlog.broker.transaction.TransactionCoordinator;
 import io.raftlog.broker.transaction.TransactionExpiration;
@@ -384,7 +385,8 @@ record Serving(
                 threads.requests());
         node.resources().add(leaderQueries.serve(shared.gate()));
         var configCapacity = new ConfigCapacity();
-        var topics = new TopicHandler(config.topicDefaults(), metadata, describer, configCapacity, clock);
+        var topics =
+                new TopicHandler(config.topicDefaults(), metadata, describer, configCapacity, node.authorizer(), clock);
         var securityPeers = new SecurityPeers(
                 config.nodeId(),
                 consensus.host().peers().port(),
@@ -415,7 +417,7 @@ record Serving(
                         leaderQueries,
                         config.timing().groups(),
                         System::nanoTime),
-                new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, clock),
+                new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, node.authorizer(), clock),
                 new SecurityHandler(
                         metadata,
                         securityPeers,
@@ -504,8 +506,8 @@ record Serving(
         InstantSource clock = node.clock();
         TransactionCommands commands = new TransactionCommands(
                 consensus.metadata(),
-                () -> node.images().transactions().partitionBytes()
-                        > node.config().transactions().maxIdBytes(),
+                enlist -> TransactionCapacity.checkEnlist(
+                        node.images().transactions(), node.config().transactions(), enlist),
                 (partition, producerId) -> storage.state()
                         .transactionRefusal(storage.replicas(), consensus.liveness()::isFull, partition, producerId));
         TransactionMarkers markers = new TransactionMarkers(

@@ -139,6 +139,17 @@ public final class Commands {
                 .build();
     }
 
+    /** Returns a copy of a {@link #createTopic} or {@link #alterTopic} command whose new replicas count for an owner. */
+    public static Command ownedBy(String owner, Command topicChange) {
+        Command.Builder owned = topicChange.toBuilder();
+        if (owned.hasCreateTopic()) {
+            owned.getCreateTopicBuilder().setOwner(owner);
+        } else {
+            owned.getAlterTopicBuilder().setOwner(owner);
+        }
+        return owned.build();
+    }
+
     public static Command alterTopic(
             UUID topicId,
             Map<String, String> setConfigs,

@@ -164,9 +164,9 @@ final class MetadataDraft {
         version++;
     }
 
-    void addPartitions(UUID topicId, List<PartitionAssignment> added) {
+    void addPartitions(UUID topicId, List<PartitionAssignment> added, String owner) {
         RegisteredTopic topic = topic(topicId).orElseThrow();
-        RegisteredTopic larger = topic.withMorePartitions(added);
+        RegisteredTopic larger = topic.withMorePartitions(added, owner);
         put(larger);
         change(it -> it.addBlank(larger, topic.partitions().size()));
     }

@@ -172,7 +172,8 @@ final class MetadataSnapshotCodec {
                 .setReplicationFactor(topic.replicationFactor())
                 .putAllConfigs(topic.configs())
                 .setCreatedAtMs(topic.createdAtMs())
-                .setCreator(topic.creator().toLong());
+                .setCreator(topic.creator().toLong())
+                .setOwner(topic.owner());
         topic.partitions()
                 .forEach(partition ->
                         builder.addPartitions(SnapshotPartition.newBuilder().addAllReplicas(partition.replicas())));
@@ -189,7 +190,8 @@ final class MetadataSnapshotCodec {
                         .toList(),
                 new TreeMap<>(topic.getConfigsMap()),
                 topic.getCreatedAtMs(),
-                TopicCreator.fromLong(topic.getCreator()));
+                TopicCreator.fromLong(topic.getCreator()),
+                topic.getOwner());
     }
 
     private static SnapshotMembership encode(ClusterMembership membership) {
@@ -287,6 +289,7 @@ final class MetadataSnapshotCodec {
                 .setOffsets(transaction.offsets())
                 .setStartedAtMs(transaction.startedAtMs())
                 .setChangedAtMs(transaction.changedAtMs())
+                .setOwner(transaction.owner())
                 .build();
     }
 
@@ -308,6 +311,7 @@ final class MetadataSnapshotCodec {
                 PartitionIds.fromProto(transaction.getPartitionsList()),
                 transaction.getOffsets(),
                 transaction.getStartedAtMs(),
-                transaction.getChangedAtMs());
+                transaction.getChangedAtMs(),
+                transaction.getOwner());
     }
 }

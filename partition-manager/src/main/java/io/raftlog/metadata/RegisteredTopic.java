@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
 import io.raftlog.record.BatchRules;
 import io.raftlog.record.RecordBatch;
@@ -19,6 +20,7 @@ import java.util.UUID;
  *
  * @param partitions by partition number
  * @param configs only the values set for this topic
+ * @param owner the principal whose {@link UserShare} the replicas count for, or {@link UserShare#NO_OWNER}
  */
 public record RegisteredTopic(
         UUID id,
@@ -27,7 +29,8 @@ public record RegisteredTopic(
         List<PartitionAssignment> partitions,
         SortedMap<String, String> configs,
         long createdAtMs,
-        TopicCreator creator) {
+        TopicCreator creator,
+        String owner) {
     public RegisteredTopic {
         partitions = List.copyOf(partitions);
         configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
@@ -93,19 +96,19 @@ public record RegisteredTopic(
     }
 
     RegisteredTopic withConfigs(SortedMap<String, String> newConfigs) {
-        return new RegisteredTopic(id, name, replicationFactor, partitions, newConfigs, createdAtMs, creator);
+        return new RegisteredTopic(id, name, replicationFactor, partitions, newConfigs, createdAtMs, creator, owner);
     }
 
     /** @param changed the new replicas, by partition number */
     RegisteredTopic withReplicas(Map<Integer, PartitionAssignment> changed) {
         List<PartitionAssignment> all = new ArrayList<>(partitions);
         changed.forEach(all::set);
-        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, creator);
+        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, creator, owner);
     }
 
-    RegisteredTopic withMorePartitions(List<PartitionAssignment> added) {
+    RegisteredTopic withMorePartitions(List<PartitionAssignment> added, String newOwner) {
         List<PartitionAssignment> all = new ArrayList<>(partitions);
         all.addAll(added);
-        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, creator);
+        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, creator, newOwner);
     }
 }

@@ -1,6 +1,8 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -34,10 +36,12 @@ public final class ReplicaPlacement {
 
     private static final class Load {
         private final RegisteredNode node;
-        private final int capacity;
         private final int rack;
         /** The place of the node among those of its rack, between 0 and 1. */
         private final double placeInRack;
+
+        /** The node's limit, or less if the share of the topic's owner ends before it. */
+        private int capacity;
 
         private int position;
         private int replicas;
@@ -79,11 +83,21 @@ public final class ReplicaPlacement {
     /** The replicas on all nodes of the ring. */
     private int replicas;
 
+    private final String owner;
+
     /**
      * @param active the nodes that may get replicas
      * @param existing the partitions that the topic has already
+     * @param owner the principal whose {@link UserShare} of each node applies, or {@link UserShare#NO_OWNER}
+     * @param adopts whether the existing partitions will count for {@code owner}, but do not in {@code image}
      */
-    ReplicaPlacement(MetadataImage image, Set<Integer> active, List<PartitionAssignment> existing) {
+    ReplicaPlacement(
+            MetadataImage image,
+            Set<Integer> active,
+            List<PartitionAssignment> existing,
+            String owner,
+            boolean adopts) {
+        this.owner = owner;
         Map<String, List<RegisteredNode>> racks = new HashMap<>();
         Map<String, Integer> rackNumbers = new HashMap<>();
         for (RegisteredNode node : image.nodes().values()) {
@@ -117,6 +131,13 @@ public final class ReplicaPlacement {
                     load.topicReplicas++;
                     load.topicLeaders += nodeId == partition.preferredLeader() ? 1 : 0;
                 }
+            }
+        }
+        if (!owner.equals(UserShare.NO_OWNER)) {
+            for (Load load : ring) {
+                int held =
+                        image.indexedTopics().replicasOf(owner, load.node.nodeId()) + (adopts ? load.topicReplicas : 0);
+                load.capacity = load.replicas + (int) UserShare.room(load.capacity, load.replicas, held);
             }
         }
     }
@@ -153,7 +174,16 @@ public final class ReplicaPlacement {
         return loads.values().stream()
                 .filter(load -> load.chosen && load.replicas > load.capacity)
                 .findFirst()
-                .map(load -> refusal(load.node, load.replicas));
+                .map(load ->
+                        load.replicas > load.node.capacity() ? refusal(load.node, load.replicas) : shareRefusal(load));
+    }
+
+    private Refusal shareRefusal(Load load) {
+        return new Refusal(
+                ErrorCode.LIMIT_EXCEEDED,
+                "the topics of " + Names.printable(owner) + " would exceed that user's share of the "
+                        + load.node.capacity() + " replicas that node " + load.node.nodeId() + " can hold",
+                "create fewer partitions, delete a topic of that user, or let an admin create the partitions");
     }
 
     private static Refusal refusal(RegisteredNode node, int replicas) {

@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.v1.AlterTopic;
 import io.raftlog.metadata.v1.AssignedNodes;
 import io.raftlog.metadata.v1.CreateTopic;
@@ -43,7 +44,7 @@ final class TopicDecisions {
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
         }
-        var placement = new ReplicaPlacement(draft.before(), draft.activeNodes(), List.of());
+        var placement = new ReplicaPlacement(draft.before(), draft.activeNodes(), List.of(), command.getOwner(), false);
         List<PartitionAssignment> placed = placement.place(
                 command.getPartitions(), command.getReplicationFactor(), nodeIds(command.getAssignmentsList()));
         Optional<Refusal> overCapacity = placement.refusal();
@@ -57,7 +58,8 @@ final class TopicDecisions {
                 placed,
                 new TreeMap<>(command.getConfigsMap()),
                 command.getCreatedAtMs(),
-                TopicCreator.fromLong(command.getCreator())));
+                TopicCreator.fromLong(command.getCreator()),
+                command.getOwner()));
         return draft.done();
     }
 
@@ -78,8 +80,13 @@ final class TopicDecisions {
             return draft.refused(refusal.get());
         }
         List<PartitionAssignment> added = List.of();
+        String owner = UserShare.owner(topic.owner(), command.getOwner());
         if (partitions > topic.partitions().size()) {
-            var placement = new ReplicaPlacement(draft.before(), draft.activeNodes(), topic.partitions());
+            // A superuser may add partitions beyond the share of the topic's owner.
+            String limited = command.getOwner().equals(UserShare.NO_OWNER) ? UserShare.NO_OWNER : owner;
+            boolean adopts = !owner.equals(topic.owner());
+            var placement =
+                    new ReplicaPlacement(draft.before(), draft.activeNodes(), topic.partitions(), limited, adopts);
             added = placement.place(
                     partitions - topic.partitions().size(),
                     topic.replicationFactor(),
@@ -93,7 +100,7 @@ final class TopicDecisions {
             draft.configure(topic, configs);
         }
         if (!added.isEmpty()) {
-            draft.addPartitions(topic.id(), added);
+            draft.addPartitions(topic.id(), added, owner);
         }
         return draft.done();
     }

@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
 import java.util.Collection;
 import java.util.HashMap;
@@ -32,9 +33,15 @@ final class Topics {
     private final TreePMap<String, RegisteredTopic> byName;
     private final TreePMap<UUID, RegisteredTopic> byId;
     private final Map<Integer, Load> loads;
+    /** The part of {@link #loads} of each owner that has a topic. */
+    private final TreePMap<String, Map<Integer, Load>> ownerLoads;
 
     private Topics(
-            TreePMap<String, RegisteredTopic> byName, TreePMap<UUID, RegisteredTopic> byId, Map<Integer, Load> loads) {
+            TreePMap<String, RegisteredTopic> byName,
+            TreePMap<UUID, RegisteredTopic> byId,
+            Map<Integer, Load> loads,
+            TreePMap<String, Map<Integer, Load>> ownerLoads) {
+        this.ownerLoads = ownerLoads;
         this.byName = byName;
         this.byId = byId;
         this.loads = loads;
@@ -45,13 +52,15 @@ final class Topics {
         SortedMap<String, RegisteredTopic> byName = new TreeMap<>();
         SortedMap<UUID, RegisteredTopic> byId = new TreeMap<>();
         Map<Integer, Load> loads = new HashMap<>();
+        TreePMap<String, Map<Integer, Load>> ownerLoads = TreePMap.empty();
         for (RegisteredTopic topic : topics) {
             if (byName.put(topic.name(), topic) != null || byId.put(topic.id(), topic) != null) {
                 throw new IllegalArgumentException("two topics have the name or the id of " + topic.name());
             }
             topic.partitions().forEach(partition -> count(loads, partition, 1));
+            ownerLoads = countForOwner(ownerLoads, topic, 1);
         }
-        return new Topics(TreePMap.fromSortedMap(byName), TreePMap.fromSortedMap(byId), loads);
+        return new Topics(TreePMap.fromSortedMap(byName), TreePMap.fromSortedMap(byId), loads, ownerLoads);
     }
 
     SortedMap<String, RegisteredTopic> byName() {
@@ -74,6 +83,14 @@ final class Topics {
         return loads.getOrDefault(nodeId, Load.NONE);
     }
 
+    /** The number of replicas that an owner's topics have on a node. */
+    int replicasOf(String owner, int nodeId) {
+        return ownerLoads
+                .getOrDefault(owner, Map.of())
+                .getOrDefault(nodeId, Load.NONE)
+                .replicas();
+    }
+
     /** Adds a topic, or replaces the one with its id. A topic keeps its name and never loses partitions. */
     Topics with(RegisteredTopic topic) {
         List<PartitionAssignment> before =
@@ -88,13 +105,31 @@ final class Topics {
                 count(changed, now, 1);
             }
         }
-        return new Topics(byName.plus(topic.name(), topic), byId.plus(topic.id(), topic), changed);
+        var others =
+                find(topic.id()).map(old -> countForOwner(ownerLoads, old, -1)).orElse(ownerLoads);
+        return new Topics(
+                byName.plus(topic.name(), topic),
+                byId.plus(topic.id(), topic),
+                changed,
+                countForOwner(others, topic, 1));
     }
 
     Topics without(RegisteredTopic topic) {
         Map<Integer, Load> changed = new HashMap<>(loads);
         topic.partitions().forEach(partition -> count(changed, partition, -1));
-        return new Topics(byName.minus(topic.name()), byId.minus(topic.id()), changed);
+        return new Topics(
+                byName.minus(topic.name()), byId.minus(topic.id()), changed, countForOwner(ownerLoads, topic, -1));
+    }
+
+    private static TreePMap<String, Map<Integer, Load>> countForOwner(
+            TreePMap<String, Map<Integer, Load>> ownerLoads, RegisteredTopic topic, int by) {
+        if (topic.owner().equals(UserShare.NO_OWNER)) {
+            return ownerLoads;
+        }
+        Map<Integer, Load> changed = new HashMap<>(ownerLoads.getOrDefault(topic.owner(), Map.of()));
+        topic.partitions().forEach(partition -> count(changed, partition, by));
+        changed.values().removeIf(Load.NONE::equals);
+        return changed.isEmpty() ? ownerLoads.minus(topic.owner()) : ownerLoads.plus(topic.owner(), changed);
     }
 
     private static void count(Map<Integer, Load> loads, PartitionAssignment partition, int by) {

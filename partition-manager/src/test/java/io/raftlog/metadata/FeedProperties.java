@@ -106,7 +106,9 @@ class FeedProperties {
             Optional<Transaction> known = leader.state.transactions().find(id);
             short epoch = known.map(Transaction::epoch).orElse((short) 0);
             return switch (random.nextInt(4)) {
-                case 0 -> TransactionChanges.begin(id, 60_000, producer, -1, (short) -1, log.size());
+                case 0 ->
+                    TransactionChanges.ownedBy(
+                            "User:" + id, TransactionChanges.begin(id, 60_000, producer, -1, (short) -1, log.size()));
                 case 1 -> TransactionChanges.enlist(id, producer, epoch, Set.of(), true, log.size());
                 case 2 -> TransactionChanges.decide(id, producer, epoch, random.nextBoolean(), log.size());
                 default ->

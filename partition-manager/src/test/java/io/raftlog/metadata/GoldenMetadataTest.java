@@ -272,7 +272,8 @@ class GoldenMetadataTest {
                                 Set.of(PARTITION),
                                 true,
                                 1_000,
-                                1_002)),
+                                1_002,
+                                "")),
                 level == 1 ? Map.of() : Map.of(7L, 9L));
     }
 

@@ -7,6 +7,7 @@ import io.raftlog.broker.access.Permission.Resource;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.access.AccessRules;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.Acl;
 import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.SecurityMode;
@@ -77,6 +78,11 @@ public final class AclAuthorizer implements Authorizer {
     @Override
     public boolean restricts(Caller caller) {
         return mode.get() == SecurityMode.ENFORCE && !isSuperuser(caller);
+    }
+
+    @Override
+    public String owner(Caller caller) {
+        return restricts(caller) ? caller.principal() : UserShare.NO_OWNER;
     }
 
     @Override

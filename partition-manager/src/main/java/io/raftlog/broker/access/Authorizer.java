@@ -2,6 +2,7 @@ package io.raftlog.broker.access;
 
 import io.raftlog.broker.access.Permission.Operation;
 import io.raftlog.broker.access.Permission.Resource;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.Collection;
@@ -35,6 +36,14 @@ public interface Authorizer {
     /** Returns false if {@link #allows} is certain to show this caller everything, so that a filter can be skipped. */
     default boolean restricts(Caller caller) {
         return true;
+    }
+
+    /**
+     * Returns the principal whose {@link UserShare} the caller's topics, groups and transactional ids count for, or
+     * {@link UserShare#NO_OWNER} if no ACL is enforced for the caller.
+     */
+    default String owner(Caller caller) {
+        return UserShare.NO_OWNER;
     }
 
     /**

@@ -66,6 +66,11 @@ public final class CallerView {
         return authorizer.restricts(caller);
     }
 
+    /** See {@link Authorizer#owner}. */
+    String owner() {
+        return authorizer.owner(caller);
+    }
+
     public boolean allows(Permission permission) {
         return authorizer.allows(caller, permission);
     }

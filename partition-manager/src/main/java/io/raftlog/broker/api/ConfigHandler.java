@@ -71,7 +71,7 @@ public final class ConfigHandler {
         RequestException.throwIfPresent(api.notReady(caller));
         requireName("topic", name);
         return request.image(local -> !change.isRelative() && local.topic(name).isPresent())
-                .thenCompose(image -> topics.alter(topicChange(name, change, validateOnly, image), List.of()));
+                .thenCompose(image -> topics.alter(caller, topicChange(name, change, validateOnly, image), List.of()));
     }
 
     private AlterTopicRequest topicChange(String name, ConfigChange change, boolean validateOnly, MetadataImage image) {

@@ -91,7 +91,13 @@ record GroupOffsetHandler(
                     List<Offset> valid =
                             validated.stream().flatMap(Optional::stream).toList();
                     return coordinator
-                            .commit(new Commit(request.getGroupId(), member, valid, request.getRewind(), transaction))
+                            .commit(new Commit(
+                                    request.getGroupId(),
+                                    member,
+                                    valid,
+                                    request.getRewind(),
+                                    transaction,
+                                    view.owner()))
                             .exceptionallyCompose(failure -> nameNewOwners(
                                     request.getGroupId(),
                                     member,

@@ -182,6 +182,7 @@ public final class TopicCreation {
      * @param assignments the nodes of each new partition; null to let the cluster choose
      */
     public CompletableFuture<?> addPartitions(
+            Caller caller,
             MetadataImage image,
             String name,
             int count,
@@ -206,7 +207,7 @@ public final class TopicCreation {
                 .setPartitions(count)
                 .setAcceptKeyOrderBreak(true)
                 .setDryRun(dryRun);
-        return topics.alter(change.build(), nodes)
+        return topics.alter(caller, change.build(), nodes)
                 .thenCompose(added -> requireLeaders(topic.id(), name, before, leaderWait.get()));
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.config.NodeConfig.TopicDefaults;
@@ -37,6 +38,7 @@ public final class TopicHandler {
     private final MetadataHandler describer;
     private final InstantSource clock;
     private final ConfigCapacity capacity;
+    private final Authorizer authorizer;
     /** The creations that this node has proposed and not applied yet, by topic name. */
     private final Map<String, CompletableFuture<MetadataImage>> inFlight = new ConcurrentHashMap<>();
 
@@ -45,7 +47,9 @@ public final class TopicHandler {
             MetadataAccess metadata,
             MetadataHandler describer,
             ConfigCapacity capacity,
+            Authorizer authorizer,
             InstantSource clock) {
+        this.authorizer = authorizer;
         this.capacity = capacity;
         this.defaults = defaults;
         this.metadata = metadata;
@@ -57,14 +61,18 @@ public final class TopicHandler {
     public CompletableFuture<CreateTopicResponse> create(
             Caller caller, CreateTopicRequest request, List<List<Integer>> assignments) {
         UUID id = PartitionId.toTopicId(UUID.randomUUID());
-        Command command = Commands.createTopic(
-                id,
-                request.getName(),
-                request.getPartitions() == 0 ? defaults.partitions() : request.getPartitions(),
-                request.getReplicationFactor() == 0 ? defaults.replicationFactor() : request.getReplicationFactor(),
-                request.getConfigsMap(),
-                clock.millis(),
-                assignments);
+        Command command = Commands.ownedBy(
+                authorizer.owner(caller),
+                Commands.createTopic(
+                        id,
+                        request.getName(),
+                        request.getPartitions() == 0 ? defaults.partitions() : request.getPartitions(),
+                        request.getReplicationFactor() == 0
+                                ? defaults.replicationFactor()
+                                : request.getReplicationFactor(),
+                        request.getConfigsMap(),
+                        clock.millis(),
+                        assignments));
         var creator = new TopicCreator(
                 Objects.hash(caller.principal(), caller.address()),
                 caller.connection().hashCode());
@@ -125,18 +133,21 @@ public final class TopicHandler {
     }
 
     /** @param assignments the nodes of each new partition, as for {@link #create} */
-    public CompletableFuture<AlterTopicResponse> alter(AlterTopicRequest request, List<List<Integer>> assignments) {
+    public CompletableFuture<AlterTopicResponse> alter(
+            Caller caller, AlterTopicRequest request, List<List<Integer>> assignments) {
         return metadata.topic(request.getName()).thenCompose(topic -> {
             Map<String, String> after = new HashMap<>(topic.configs());
             request.getUnsetConfigsList().forEach(after::remove);
             after.putAll(request.getSetConfigsMap());
-            Command command = Commands.alterTopic(
-                    topic.id(),
-                    request.getSetConfigsMap(),
-                    new TreeSet<>(request.getUnsetConfigsList()),
-                    request.getPartitions(),
-                    request.getAcceptKeyOrderBreak(),
-                    assignments);
+            Command command = Commands.ownedBy(
+                    authorizer.owner(caller),
+                    Commands.alterTopic(
+                            topic.id(),
+                            request.getSetConfigsMap(),
+                            new TreeSet<>(request.getUnsetConfigsList()),
+                            request.getPartitions(),
+                            request.getAcceptKeyOrderBreak(),
+                            assignments));
             CompletableFuture<MetadataImage> changed = capacity.admit(
                     metadata.image(),
                     topic.name(),

@@ -3,6 +3,8 @@ package io.raftlog.broker.api;
 import static io.raftlog.broker.access.Permission.Operation.READ;
 import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
+import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.group.Assignments;
@@ -43,6 +45,7 @@ public final class TransactionHandler {
     private final TransactionCoordinator coordinator;
     private final LongSupplier coordinatorEpoch;
     private final MetadataAccess metadata;
+    private final Authorizer authorizer;
     private final InstantSource clock;
 
     /**
@@ -53,7 +56,9 @@ public final class TransactionHandler {
             TransactionCoordinator coordinator,
             LongSupplier coordinatorEpoch,
             MetadataAccess metadata,
+            Authorizer authorizer,
             InstantSource clock) {
+        this.authorizer = authorizer;
         this.coordinator = coordinator;
         this.coordinatorEpoch = coordinatorEpoch;
         this.metadata = metadata;
@@ -64,7 +69,7 @@ public final class TransactionHandler {
      * Begins a transaction. A request without partitions only aborts the previous transaction of the calling group
      * member, and does not open a new one.
      */
-    public CompletableFuture<BeginTransactionResponse> begin(BeginTransactionRequest request) {
+    public CompletableFuture<BeginTransactionResponse> begin(Caller caller, BeginTransactionRequest request) {
         String id = transactionalId(request);
         Set<PartitionId> partitions =
                 request.getPartitionsList().stream().map(Protos::partitionId).collect(Collectors.toSet());
@@ -79,6 +84,7 @@ public final class TransactionHandler {
                 .init(
                         TransactionalProducer.uninitialized(id),
                         request.getTimeoutMs(),
+                        authorizer.owner(caller),
                         () -> TransactionCoordinator.ANY_EPOCH)
                 .thenCompose(producer -> partitions.isEmpty()
                         ? CompletableFuture.completedFuture(producer)
@@ -154,8 +160,9 @@ public final class TransactionHandler {
     }
 
     /** Handles InitProducerId; see {@link TransactionCoordinator#init}. */
-    public CompletableFuture<TransactionalProducer> initProducer(TransactionalProducer current, int timeoutMs) {
-        return coordinator.init(current, timeoutMs, coordinatorEpoch);
+    public CompletableFuture<TransactionalProducer> initProducer(
+            Caller caller, TransactionalProducer current, int timeoutMs) {
+        return coordinator.init(current, timeoutMs, authorizer.owner(caller), coordinatorEpoch);
     }
 
     /** Handles AddPartitionsToTxn and AddOffsetsToTxn. */

@@ -1,6 +1,7 @@
 package io.raftlog.broker.group;
 
 import io.raftlog.broker.transaction.TransactionalProducer;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
 import java.util.Comparator;
 import java.util.List;
@@ -52,13 +53,15 @@ public record GroupOffsets(Map<PartitionId, Offset> offsets, Map<UUID, Integer> 
      * @param rewind whether an offset may be lower than the committed one
      * @param transaction if present, the offsets are accepted or refused as a whole, and take effect when this
      *     transaction commits
+     * @param owner the principal that becomes the group's owner if it has none; see {@link UserShare}
      */
     public record Commit(
             String groupId,
             Optional<MemberEpoch> member,
             List<Offset> offsets,
             boolean rewind,
-            Optional<TransactionalProducer> transaction) {
+            Optional<TransactionalProducer> transaction,
+            String owner) {
         public Commit {
             offsets = List.copyOf(offsets);
         }

@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * Proposes transaction commands to the metadata group. One entry is in flight at a time; commands that arrive meanwhile
@@ -53,7 +53,7 @@ public final class TransactionCommands {
             TransactionChange.Builder command, long coordinatorEpoch, CompletableFuture<TransactionReply> reply) {}
 
     private final MetadataGroup group;
-    private final BooleanSupplier full;
+    private final Function<TransactionChange, Optional<Refusal>> capacity;
     private final PartitionLimits limits;
     private final long sender = ThreadLocalRandom.current().nextLong();
     private final List<Queued> queue = new ArrayList<>();
@@ -65,13 +65,14 @@ public final class TransactionCommands {
     private long entries;
 
     public TransactionCommands(MetadataGroup group) {
-        this(group, () -> false, PartitionLimits.NONE);
+        this(group, enlist -> Optional.empty(), PartitionLimits.NONE);
     }
 
-    /** @param full whether open transactions have reached their memory limit, so that no partition may be added */
-    public TransactionCommands(MetadataGroup group, BooleanSupplier full, PartitionLimits limits) {
+    /** @param capacity refuses a command that opens or extends a transaction, if open transactions have no memory left */
+    public TransactionCommands(
+            MetadataGroup group, Function<TransactionChange, Optional<Refusal>> capacity, PartitionLimits limits) {
         this.limits = limits;
-        this.full = full;
+        this.capacity = capacity;
         this.group = group;
     }
 
@@ -87,11 +88,9 @@ public final class TransactionCommands {
      * @param coordinatorEpoch the epoch in which this node received the command
      */
     public CompletableFuture<TransactionReply> send(TransactionChange command, long coordinatorEpoch) {
-        if (command.getEnlist().getPartitionsCount() > 0 && full.getAsBoolean()) {
-            return CompletableFuture.completedFuture(new TransactionReply.Refused(new Refusal(
-                    ErrorCode.METADATA_UNAVAILABLE,
-                    "the partitions of open transactions take more heap than transactional.ids.max.bytes",
-                    "retry after some have ended; see them: raftlog transaction list")));
+        Optional<Refusal> full = command.hasEnlist() ? capacity.apply(command) : Optional.empty();
+        if (full.isPresent()) {
+            return CompletableFuture.completedFuture(new TransactionReply.Refused(full.get()));
         }
         for (Partition partition : command.getEnlist().getPartitionsList()) {
             Optional<Refusal> refusal = limits.refusal(

@@ -3,6 +3,7 @@ package io.raftlog.broker.transaction;
 import io.raftlog.broker.config.TransactionLimits;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.LatestMetadata;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.metadata.transaction.TransactionChanges;
@@ -12,6 +13,7 @@ import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.Refusal;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -69,10 +71,11 @@ public final class TransactionCoordinator {
      * {@code INVALID_REQUEST} only if the timeout is out of range.
      *
      * @param current the producer's current id and epoch, or {@link TransactionalProducer#uninitialized}
+     * @param owner the principal whose {@link UserShare} the id counts for, unless it has an owner already
      * @param coordinatorEpoch supplies the coordinator epoch just before the command is sent
      */
     public CompletableFuture<TransactionalProducer> init(
-            TransactionalProducer current, int timeoutMs, LongSupplier coordinatorEpoch) {
+            TransactionalProducer current, int timeoutMs, String owner, LongSupplier coordinatorEpoch) {
         long maxTimeoutMs = limits.maxTimeout().toMillis();
         if (timeoutMs <= 0 || timeoutMs > maxTimeoutMs) {
             throw new RequestException(
@@ -80,27 +83,23 @@ public final class TransactionCoordinator {
                     "a transaction's timeout of " + timeoutMs + " ms is not in 1.." + maxTimeoutMs,
                     "use a shorter one, or raise transaction.max.timeout.ms on the nodes");
         }
-        return begin(current, timeoutMs, coordinatorEpoch);
+        return begin(current, timeoutMs, owner, coordinatorEpoch);
     }
 
     private CompletableFuture<TransactionalProducer> begin(
-            TransactionalProducer current, int timeoutMs, LongSupplier coordinatorEpoch) {
+            TransactionalProducer current, int timeoutMs, String owner, LongSupplier coordinatorEpoch) {
         String id = current.transactionalId();
-        // Refuse a new transactional id once all ids together take twice maxIdBytes of memory. Eviction of unused ids
-        // starts at maxIdBytes, so this happens only if ids are created faster than they are evicted, or if too many
-        // transactions are open.
-        long bytes = replica().bytes();
-        if (bytes >= 2 * limits.maxIdBytes() && replica().find(id).isEmpty()) {
-            return new RequestException(
-                            ErrorCode.METADATA_UNAVAILABLE,
-                            "transactional ids take " + bytes + " bytes, twice transactional.ids.max.bytes",
-                            "retry after unused ids have been evicted; see the ids in use: raftlog transaction list")
-                    .toFuture();
+        Optional<Refusal> full = TransactionCapacity.checkId(replica(), limits, id, owner);
+        if (full.isPresent()) {
+            return new RequestException(full.get()).toFuture();
         }
         return producerIds
                 .get()
                 .thenCompose(newId -> commands.send(
-                        TransactionChanges.begin(id, timeoutMs, newId, current.id(), current.epoch(), clock.millis()),
+                        TransactionChanges.ownedBy(
+                                owner,
+                                TransactionChanges.begin(
+                                        id, timeoutMs, newId, current.id(), current.epoch(), clock.millis())),
                         coordinatorEpoch.getAsLong()))
                 .thenApply(reply -> successor(id, reply));
     }
@@ -172,7 +171,12 @@ public final class TransactionCoordinator {
                 .find(id)
                 .filter(open -> open.phase() == Phase.ONGOING)
                 .map(open -> abort(
-                        open, () -> begin(TransactionalProducer.uninitialized(id), open.timeoutMs(), () -> ANY_EPOCH)))
+                        open,
+                        () -> begin(
+                                TransactionalProducer.uninitialized(id),
+                                open.timeoutMs(),
+                                open.owner(),
+                                () -> ANY_EPOCH)))
                 .orElseGet(() -> new RequestException(
                                 ErrorCode.NOT_FOUND,
                                 "there is no open transaction " + Names.printable(id),

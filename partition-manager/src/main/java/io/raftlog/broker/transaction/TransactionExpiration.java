@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Finds timed-out transactions and expired transactional ids. Only the leader of the metadata group searches, and
@@ -143,7 +144,7 @@ public final class TransactionExpiration {
         }
         if (bytes > limits.maxIdBytes()) {
             // Evict down to 90% of the limit, so that the next few new ids do not trigger another eviction.
-            for (Transaction transaction : inOrderOfEviction(kept)) {
+            for (Transaction transaction : largestOwnerFirst(kept)) {
                 if (bytes <= limits.maxIdBytes() / 10 * 9) {
                     break;
                 }
@@ -155,7 +156,29 @@ public final class TransactionExpiration {
     }
 
     /**
-     * Sorts unused ids for eviction, starting with the oldest ids of the longest series. A series is a set of ids that
+     * Sorts unused ids so that each eviction hits the owner whose unused ids then take the most bytes. A user that floods
+     * the cluster with ids therefore loses only its own, until it has as few as the others.
+     */
+    private static List<Transaction> largestOwnerFirst(List<Transaction> unused) {
+        record Candidate(Transaction transaction, long ownerBytes) {}
+        List<Candidate> candidates = new ArrayList<>(unused.size());
+        for (List<Transaction> owned : unused.stream()
+                .collect(Collectors.groupingBy(Transaction::owner))
+                .values()) {
+            long bytes = owned.stream()
+                    .mapToLong(one -> Transactions.bytesOf(one.id()))
+                    .sum();
+            for (Transaction transaction : inOrderOfEviction(new ArrayList<>(owned))) {
+                candidates.add(new Candidate(transaction, bytes));
+                bytes -= Transactions.bytesOf(transaction.id());
+            }
+        }
+        candidates.sort(Comparator.comparingLong(Candidate::ownerBytes).reversed());
+        return candidates.stream().map(Candidate::transaction).toList();
+    }
+
+    /**
+     * Sorts one owner's unused ids for eviction, starting with the oldest ids of the longest series. A series is a set of ids that
      * differ only in their numbers. Flink uses a new id for each checkpoint and needs the newest ids to restore a job.
      * With this order, a stopped job keeps its newest ids no matter how many ids other jobs use.
      */

@@ -1,5 +1,6 @@
 package io.raftlog.metadata.transaction;
 
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
 import java.util.HashSet;
 import java.util.Set;
@@ -22,6 +23,7 @@ import java.util.function.Predicate;
  * @param offsets whether the transaction includes consumer offsets; once it is decided, whether these still have to be
  *     committed or discarded
  * @param startedAtMs when the transaction began; -1 before the id's first transaction
+ * @param owner the principal whose {@link UserShare} the id counts for, or {@link UserShare#NO_OWNER}
  */
 public record Transaction(
         String id,
@@ -37,7 +39,8 @@ public record Transaction(
         Set<PartitionId> partitions,
         boolean offsets,
         long startedAtMs,
-        long changedAtMs) {
+        long changedAtMs,
+        String owner) {
     /** The states of a transaction, with the same names and meanings as in Kafka. */
     public enum Phase {
         EMPTY,
@@ -72,9 +75,10 @@ public record Transaction(
 
     public Transaction {
         partitions = Set.copyOf(partitions);
+        owner = owner.intern(); // Many ids have the same owner, so their heap estimate does not include its name.
     }
 
-    static Transaction ofNewProducer(String id, long producerId, int timeoutMs, long nowMs) {
+    static Transaction ofNewProducer(String id, long producerId, int timeoutMs, long nowMs, String owner) {
         return new Transaction(
                 id,
                 producerId,
@@ -89,7 +93,8 @@ public record Transaction(
                 Set.of(),
                 false,
                 NEVER,
-                nowMs);
+                nowMs,
+                owner);
     }
 
     /** Whether this is the last usable epoch. The epoch above it is reserved for fencing. */
@@ -137,7 +142,28 @@ public record Transaction(
                 Set.of(),
                 false,
                 NEVER,
-                nowMs);
+                nowMs,
+                owner);
+    }
+
+    /** Returns a copy that counts for {@code user}, unless the id has an owner already. */
+    Transaction usedBy(String user) {
+        return new Transaction(
+                id,
+                producerId,
+                epoch,
+                previousEpoch,
+                previousProducerId,
+                timeoutMs,
+                phase,
+                number,
+                lastAborted,
+                previousNumber,
+                partitions,
+                offsets,
+                startedAtMs,
+                changedAtMs,
+                UserShare.owner(owner, user));
     }
 
     Transaction with(Set<PartitionId> morePartitions, boolean withOffsets, long nowMs) {
@@ -158,7 +184,8 @@ public record Transaction(
                 all,
                 withOffsets || (!begins && offsets),
                 begins ? nowMs : startedAtMs,
-                nowMs);
+                nowMs,
+                owner);
     }
 
     Transaction committed(long nowMs) {
@@ -207,7 +234,8 @@ public record Transaction(
                 partitions,
                 offsets,
                 startedAtMs,
-                changedAtMs);
+                changedAtMs,
+                owner);
     }
 
     private Transaction decided(Phase decision, short withEpoch, short before, long nowMs) {
@@ -225,7 +253,8 @@ public record Transaction(
                         partitions,
                         offsets,
                         phase == Phase.ONGOING ? startedAtMs : nowMs,
-                        nowMs)
+                        nowMs,
+                        owner)
                 .completeIfSettled();
     }
 
@@ -247,7 +276,8 @@ public record Transaction(
                         remaining,
                         offsets && !offsetsSettled,
                         startedAtMs,
-                        changedAtMs)
+                        changedAtMs,
+                        owner)
                 .completeIfSettled();
     }
 
@@ -269,6 +299,7 @@ public record Transaction(
                 partitions,
                 false,
                 startedAtMs,
-                changedAtMs);
+                changedAtMs,
+                owner);
     }
 }

@@ -31,6 +31,13 @@ public final class TransactionChanges {
                 .build();
     }
 
+    /** Returns a copy of a {@link #begin} command whose transactional id counts for an owner. */
+    public static TransactionChange ownedBy(String owner, TransactionChange begin) {
+        return begin.toBuilder()
+                .setBegin(begin.getBegin().toBuilder().setOwner(owner))
+                .build();
+    }
+
     public static TransactionChange enlist(
             String id, long producerId, short epoch, Set<PartitionId> partitions, boolean offsets, long nowMs) {
         return change(id)

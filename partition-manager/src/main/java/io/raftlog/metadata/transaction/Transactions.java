@@ -51,7 +51,8 @@ public final class Transactions {
     /** The ids of the open transactions, and those in {@link #ending}. */
     private final Set<String> unfinished = ConcurrentHashMap.newKeySet();
 
-    private final AtomicLong bytes = new AtomicLong();
+    private final OwnedBytes idBytes = new OwnedBytes();
+    private final OwnedBytes unfinishedBytes = new OwnedBytes();
     private final AtomicLong partitions = new AtomicLong();
 
     public Transactions(Collection<Transaction> all) {
@@ -81,7 +82,17 @@ public final class Transactions {
 
     /** The estimated heap bytes of the state of all transactional ids. */
     public long bytes() {
-        return bytes.get();
+        return idBytes.total();
+    }
+
+    /** The parts of {@link #bytes} that each owner has. */
+    public OwnedBytes idBytes() {
+        return idBytes;
+    }
+
+    /** The estimated heap that eviction cannot free: the ids and partitions of unfinished transactions. */
+    public OwnedBytes unfinishedBytes() {
+        return unfinishedBytes;
     }
 
     /** An estimate of the heap that the partitions of unfinished transactions take. */
@@ -178,8 +189,8 @@ public final class Transactions {
         short epoch = (short) begin.getEpoch();
         Transaction current = byId.get(id);
         if (current == null) {
-            return begun(
-                    Transaction.ofNewProducer(id, begin.getNewProducerId(), begin.getTimeoutMs(), begin.getNowMs()));
+            return begun(Transaction.ofNewProducer(
+                    id, begin.getNewProducerId(), begin.getTimeoutMs(), begin.getNowMs(), begin.getOwner()));
         }
         if (!mayBegin(begin, epoch, current)) {
             return fenced(current, begin.getProducerId(), epoch);
@@ -203,11 +214,12 @@ public final class Transactions {
                     begin.getTimeoutMs(),
                     begin.getNowMs()));
         }
+        Transaction owned = current.usedBy(begin.getOwner());
         return begun(
                 Transaction.isLast(current.epoch())
-                        ? current.reinitialized(
+                        ? owned.reinitialized(
                                 begin.getNewProducerId(), (short) 0, epoch, begin.getTimeoutMs(), begin.getNowMs())
-                        : current.reinitialized(
+                        : owned.reinitialized(
                                 current.producerId(),
                                 (short) (current.epoch() + 1),
                                 epoch,
@@ -337,7 +349,7 @@ public final class Transactions {
                     .ifPresent(unused -> {
                         byId.remove(unused.id());
                         ids.remove(producerId);
-                        bytes.addAndGet(-bytesOf(unused.id()));
+                        count(unused, -1);
                     });
         }
         return DONE;
@@ -355,16 +367,25 @@ public final class Transactions {
             unfinished.remove(next.id());
         }
         Transaction before = byId.put(next.id(), next);
-        partitions.addAndGet(next.partitions().size()
-                - (before == null ? 0 : before.partitions().size()));
-        if (before == null) {
-            bytes.addAndGet(bytesOf(next.id()));
+        if (before != null) {
+            count(before, -1);
         }
+        count(next, 1);
         if (before == null || before.producerId() != next.producerId()) {
             if (before != null) {
                 ids.remove(before.producerId());
             }
             ids.put(next.producerId(), next.id());
+        }
+    }
+
+    private void count(Transaction transaction, int by) {
+        long bytes = bytesOf(transaction.id());
+        int size = transaction.partitions().size();
+        partitions.addAndGet((long) by * size);
+        idBytes.add(transaction.owner(), by * bytes);
+        if (transaction.phase().unfinished()) {
+            unfinishedBytes.add(transaction.owner(), by * (bytes + PARTITION_BYTES * size));
         }
     }
 

@@ -190,7 +190,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 () -> Map.of(partitions.keySet().iterator().next(), "its log is short"),
                 clock);
         var configCapacity = new ConfigCapacity();
-        var topics = new TopicHandler(new NodeConfig.TopicDefaults(6, 3), metadata, describer, configCapacity, clock);
+        var topics = new TopicHandler(
+                new NodeConfig.TopicDefaults(6, 3), metadata, describer, configCapacity, Authorizer.ALLOW_ALL, clock);
         var peers = new SecurityPeers(
                 NODE,
                 PeerPorts.DISCONNECTED,
@@ -225,7 +226,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 new QuorumHandler(
                         Optional::empty, Optional::empty, () -> 0, index -> List.of(), PeerPorts.DISCONNECTED),
                 new GroupHandler(NODE, groups, transactions, metadata, leaderQueries, GROUP_SETTINGS, () -> 0),
-                new TransactionHandler(transactions, () -> groups.epoch(), metadata, clock),
+                new TransactionHandler(transactions, () -> groups.epoch(), metadata, Authorizer.ALLOW_ALL, clock),
                 new SecurityHandler(
                         metadata,
                         peers,

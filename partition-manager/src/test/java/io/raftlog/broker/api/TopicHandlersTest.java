@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.metadata.Commands;
@@ -33,6 +34,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class TopicHandlersTest {
+    private static final Caller CALLER = Caller.anonymous(InetAddress.getLoopbackAddress(), "connection");
+
     private final MemoryNode node = new MemoryNode();
 
     private final List<RaftMember> founders = IntStream.rangeClosed(1, 4)
@@ -41,7 +44,12 @@ class TopicHandlersTest {
     private final MetadataHandler metadata =
             new MetadataHandler("c", MemoryNode.NODE, founders, Map.of(), node.metadata, node.leaders);
     private final TopicHandler topics = new TopicHandler(
-            new NodeConfig.TopicDefaults(6, 3), node.metadata, metadata, new ConfigCapacity(), InstantSource.system());
+            new NodeConfig.TopicDefaults(6, 3),
+            node.metadata,
+            metadata,
+            new ConfigCapacity(),
+            Authorizer.ALLOW_ALL,
+            InstantSource.system());
 
     @Test
     void aCreatedTopicIsInThisNodesImageWithItsDefaults() {
@@ -108,6 +116,7 @@ class TopicHandlersTest {
         node.topic("orders", 2);
 
         TopicInfo altered = topics.alter(
+                        CALLER,
                         AlterTopicRequest.newBuilder()
                                 .setName("orders")
                                 .putSetConfigs("max.message.bytes", "4096")
@@ -152,8 +161,8 @@ class TopicHandlersTest {
     void anUnknownTopicIsRefusedWithSimilarNames() {
         node.topic("orders", 1);
 
-        Refusal altered = MemoryNode.refusal(
-                topics.alter(AlterTopicRequest.newBuilder().setName("order").build(), List.of()));
+        Refusal altered = MemoryNode.refusal(topics.alter(
+                CALLER, AlterTopicRequest.newBuilder().setName("order").build(), List.of()));
         node.runTimers();
         Refusal deleted = MemoryNode.refusal(topics.delete("order", false));
 
@@ -199,7 +208,7 @@ class TopicHandlersTest {
 
     private CompletableFuture<TopicInfo> create(String name, boolean dryRun) {
         return topics.create(
-                        Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"),
+                        CALLER,
                         CreateTopicRequest.newBuilder()
                                 .setName(name)
                                 .setDryRun(dryRun)

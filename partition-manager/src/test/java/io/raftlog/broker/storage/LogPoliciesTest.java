@@ -55,6 +55,6 @@ class LogPoliciesTest {
 
     private static RegisteredTopic topic(Map<String, String> configs) {
         return new RegisteredTopic(
-                UUID.randomUUID(), "t", 1, List.of(), new TreeMap<>(configs), 0, TopicCreator.UNKNOWN);
+                UUID.randomUUID(), "t", 1, List.of(), new TreeMap<>(configs), 0, TopicCreator.UNKNOWN, "");
     }
 }

@@ -89,8 +89,11 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void whileOpenTransactionsAreAtTheirLimitOnlyMorePartitionsAreRefused() {
-        var full = new TransactionCommands(group, () -> true, TransactionCommands.PartitionLimits.NONE);
+    void whileOpenTransactionsAreAtTheirLimitTheyCanStillEnd() {
+        var full = new TransactionCommands(
+                group,
+                enlist -> Optional.of(Refusal.of(ErrorCode.METADATA_UNAVAILABLE, "full")),
+                TransactionCommands.PartitionLimits.NONE);
         var partitions = Set.of(new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), 0));
 
         assertThat(full.send(TransactionChanges.enlist("t", 1, (short) 0, partitions, false, 0)))
@@ -106,7 +109,7 @@ class TransactionCommandsTest {
         Refusal refusal = Refusal.of(ErrorCode.LIMIT_EXCEEDED, "full");
         var limited = new TransactionCommands(
                 group,
-                () -> false,
+                enlist -> Optional.empty(),
                 (partition, producerId) ->
                         Optional.of(refusal).filter(full -> partition.partition() == 1 && producerId == 2));
 

@@ -9,11 +9,15 @@ import io.raftlog.metadata.transaction.TransactionReply;
 import io.raftlog.metadata.transaction.Transactions;
 import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -90,6 +94,68 @@ class TransactionExpirationTest {
         assertThat(phase("job-2-0-0")).isEqualTo(Phase.ONGOING);
         assertThat(phase("job-2-0-1999")).isEqualTo(Phase.COMPLETE_COMMIT);
         assertThat(transactions.find("job-2-0-1")).isEmpty();
+    }
+
+    @Test
+    void aUserThatFloodsTheClusterWithIdsLosesOnlyItsOwn() {
+        begin("shop", "User:shop");
+        for (int i = 0; i < 2_000; i++) {
+            begin("flood" + i + "x", "User:flooder");
+            pass(1);
+        }
+
+        assertThat(transactions.bytes()).isLessThanOrEqualTo(LIMITS.maxIdBytes());
+        assertThat(transactions.find("shop")).isPresent();
+    }
+
+    @Test
+    void aUserThatIsFasterThanEvictionGetsOnlyItsShareOfTheIds() {
+        int ids = 0;
+        while (TransactionCapacity.checkId(transactions, LIMITS, "flood" + ids, "User:flooder")
+                .isEmpty()) {
+            begin("flood" + ids++, "User:flooder");
+        }
+
+        assertThat(TransactionCapacity.checkId(transactions, LIMITS, "shop", "User:shop"))
+                .isEmpty();
+        assertThat(TransactionCapacity.checkId(transactions, LIMITS, "flood0", "User:flooder"))
+                .isEmpty();
+        pass(1);
+        assertThat(TransactionCapacity.checkId(transactions, LIMITS, "more", "User:flooder"))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 20})
+    void aUsersOpenTransactionsLeaveRoomForThoseOfOthers(int partitionCount) {
+        Set<PartitionId> partitions = IntStream.range(0, partitionCount)
+                .mapToObj(partition -> new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), partition))
+                .collect(Collectors.toSet());
+        begin("idle", "User:shop");
+        Optional<Refusal> refusal = Optional.empty();
+        for (int i = 0; refusal.isEmpty() && i < 1_000; i++) {
+            refusal = tryToOpen("flood" + i, "User:flooder", partitions);
+            pass(1);
+        }
+
+        assertThat(refusal.orElseThrow().message()).contains("open transactions of User:flooder");
+        assertThat(tryToOpen("shop", "User:shop", partitions)).isEmpty();
+        assertThat(transactions.find("idle")).isPresent();
+    }
+
+    private void begin(String id, String owner) {
+        apply(TransactionChanges.ownedBy(
+                owner, TransactionChanges.begin(id, TIMEOUT_MS, ++producers, -1, (short) -1, nowMs)));
+    }
+
+    private Optional<Refusal> tryToOpen(String id, String owner, Set<PartitionId> partitions) {
+        begin(id, owner);
+        TransactionChange enlist = TransactionChanges.enlist(id, producers, (short) 0, partitions, true, nowMs);
+        Optional<Refusal> refusal = TransactionCapacity.checkEnlist(transactions, LIMITS, enlist);
+        if (refusal.isEmpty()) {
+            apply(enlist);
+        }
+        return refusal;
     }
 
     @Test

@@ -38,7 +38,7 @@ class KafkaTransactionOracleProperties {
         // than raftlog does. LateCopiesProperties covers that case.
         short first = !v2 && random.nextInt(3) == 0 ? (short) (Short.MAX_VALUE - 1 - random.nextInt(6)) : 0;
         Transaction begun =
-                Transaction.ofNewProducer("t", 0, TIMEOUT_MS, 0).reinitialized(0, first, (short) -1, TIMEOUT_MS, 0);
+                Transaction.ofNewProducer("t", 0, TIMEOUT_MS, 0, "").reinitialized(0, first, (short) -1, TIMEOUT_MS, 0);
         Transactions ours = new Transactions(List.of(begun));
         Kafka kafka = new Kafka(first);
         List<TransactionReply.Begun> known = new ArrayList<>(List.of(new TransactionReply.Begun(0, first)));

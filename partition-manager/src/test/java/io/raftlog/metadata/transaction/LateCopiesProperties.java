@@ -47,7 +47,7 @@ class LateCopiesProperties {
             this.random = random;
             this.member = member;
             producer = new Begun(0, (short) (Short.MAX_VALUE - 1 - random.nextInt(8)));
-            transactions = new Transactions(List.of(Transaction.ofNewProducer("t", 0, TIMEOUT_MS, 0)
+            transactions = new Transactions(List.of(Transaction.ofNewProducer("t", 0, TIMEOUT_MS, 0, "")
                     .reinitialized(0, producer.epoch(), (short) -1, TIMEOUT_MS, 0)));
         }
 

@@ -3,8 +3,10 @@ package io.raftlog.broker.group.hosted;
 import io.raftlog.broker.config.GroupLimits;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
+import io.raftlog.broker.group.hosted.GroupShares.Amounts;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
@@ -39,6 +41,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The heap usage of groups is limited as well. At that limit no group or member is added. Existing groups may exceed
  * the limit by a quarter, so that they can still rebalance.
+ *
+ * <p>A group that has an owner must also fit into that user's share of each limit; see {@link GroupShares}.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -87,6 +91,8 @@ final class GroupCapacity {
     private final GroupTimer timer;
     private final Time time;
     private final Supplier<Set<String>> inTransactions;
+    private final GroupOwners owners;
+    private final GroupShares shares;
 
     private long nextSearchMs = Long.MIN_VALUE;
 
@@ -120,6 +126,19 @@ final class GroupCapacity {
         this.timer = timer;
         this.time = time;
         this.inTransactions = inTransactions;
+        this.owners = new GroupOwners(index, libraryGroups, timer);
+        this.shares = new GroupShares(
+                index,
+                libraryGroups,
+                owners,
+                time,
+                () -> new Amounts(libraryGroups.count(), index.offsetCount(), usedBytes()),
+                () -> evictable(list()));
+    }
+
+    /** See {@link GroupOwners#claim}. */
+    void claim(String groupId, String user) {
+        owners.claim(groupId, user);
     }
 
     /**
@@ -130,7 +149,10 @@ final class GroupCapacity {
         if (index.exists(groupId) || libraryGroups.exists(groupId)) {
             return;
         }
-        requireBytes(1, limits.bytes());
+        requireBytes(groupId, 1, limits.bytes());
+        if (shares.room(groupId, Amounts::groups, limits.groups(), 1) == 0) {
+            throw refuse(shareExceeded(groupId, "group.max.groups"));
+        }
         int excess = libraryGroups.count() + 1 - limits.groups();
         if (excess > 0) {
             if (evictableForRequest().size() < excess) {
@@ -159,7 +181,7 @@ final class GroupCapacity {
     /** Throws {@link RequestException} unless there is room for a member of a consumer group or a streams group. */
     void requireRoomForMember(MemberKey member) {
         if (!index.members(member.groupId()).containsKey(member.memberId())) {
-            requireBytes(1, limits.bytes());
+            requireBytes(member.groupId(), 1, limits.bytes());
         }
     }
 
@@ -175,9 +197,9 @@ final class GroupCapacity {
         countClassicMembers();
         long bytes = libraryGroups.bytesOfJoin(clientId, request);
         if (request.memberId().isEmpty()) {
-            requireBytes(bytes, limits.bytes());
+            requireBytes(request.groupId(), bytes, limits.bytes());
         } else {
-            requireRoomToGrow(bytes);
+            requireRoomToGrow(request.groupId(), bytes);
         }
         uncountedBytes += bytes;
     }
@@ -186,15 +208,15 @@ final class GroupCapacity {
      * Throws {@link RequestException} unless the groups' hard heap limit leaves room for existing groups to grow by
      * {@code bytes}. Small requests always pass.
      */
-    void requireRoomToGrow(long bytes) {
+    void requireRoomToGrow(String groupId, long bytes) {
         if (bytes > SMALL_REQUEST_BYTES) {
-            requireBytes(bytes, limits.hardLimitBytes());
+            requireBytes(groupId, bytes, limits.hardLimitBytes());
         }
     }
 
     /** Throws {@link RequestException} unless there is room for offsets in an open transaction. */
-    void requireRoomForPendingOffsets() {
-        requireBytes(1, limits.hardLimitBytes());
+    void requireRoomForPendingOffsets(String groupId) {
+        requireBytes(groupId, 1, limits.hardLimitBytes());
     }
 
     /**
@@ -211,7 +233,13 @@ final class GroupCapacity {
         }
         long growth = index.costs().growth(result.records());
         if (growth > 0) {
-            requireBytes(growth, limits.hardLimitBytes());
+            // Only a write of owners has several groups that grow. It consists of notes, which are not charged here.
+            result.records().stream()
+                    .filter(record -> !GroupNote.is(record))
+                    .findFirst()
+                    .ifPresentOrElse(
+                            record -> requireBytes(RecordCosts.groupOf(record.key()), growth, limits.hardLimitBytes()),
+                            () -> requireBytes(growth, limits.hardLimitBytes()));
         }
     }
 
@@ -243,6 +271,16 @@ final class GroupCapacity {
                     "the topology of group \"" + Names.printable(request.groupId()) + "\" has " + inputs
                             + " inputs (tasks times their source topics), more than " + MAX_TASK_INPUTS,
                     "split the application"));
+        }
+    }
+
+    private void requireBytes(String groupId, long bytes, long limit) {
+        requireBytes(bytes, limit);
+        if (UserShare.room(limit, usedBytes(), usedBytes()) < bytes) {
+            countClassicMembers();
+        }
+        if (shares.room(groupId, Amounts::bytes, limit, bytes) < bytes) {
+            throw refuse(shareExceeded(groupId, "group.max.bytes"));
         }
     }
 
@@ -292,8 +330,19 @@ final class GroupCapacity {
     /** Throws {@link RequestException} unless there is room for this many new offsets. */
     void requireRoomForOffsets(String groupId, long wanted) {
         if (roomForOffsets(groupId, wanted) < wanted) {
-            throw refuse(CoordinatorRefusals.tooManyOffsets(groupId, limits));
+            throw refuse(tooManyOffsets(groupId, wanted));
         }
+    }
+
+    /** The reason why {@link #roomForOffsets} is less than {@code wanted}. */
+    Refusal tooManyOffsets(String groupId, long wanted) {
+        return shares.room(groupId, Amounts::offsets, limits.offsets(), wanted) < wanted
+                ? shareExceeded(groupId, "group.max.offsets")
+                : CoordinatorRefusals.tooManyOffsets(groupId, limits);
+    }
+
+    private Refusal shareExceeded(String groupId, String key) {
+        return CoordinatorRefusals.shareExceeded(groupId, owners.of(groupId), key);
     }
 
     /**
@@ -311,14 +360,15 @@ final class GroupCapacity {
                 scheduleEviction();
             }
         }
-        return Math.max(0, Math.min(wanted, free));
+        return Math.max(0, Math.min(shares.room(groupId, Amounts::offsets, limits.offsets(), wanted), free));
     }
 
     /**
      * Schedules an eviction if the number of committed offsets exceeds its limit. The end of a transaction can cause
-     * this, because its offsets are counted only when it commits.
+     * this, because its offsets are counted only when it commits. It can also give a group its first records.
      */
     void onTransactionEnded() {
+        owners.scheduleWrite();
         if (index.offsetCount() > limits.offsets()) {
             scheduleEviction();
         }

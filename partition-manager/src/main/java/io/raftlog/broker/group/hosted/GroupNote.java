@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.raftlog.metadata.v1.NoteKey;
+import io.raftlog.metadata.v1.OwnerNote;
 import io.raftlog.metadata.v1.RebalanceNote;
 import io.raftlog.metadata.v1.TopicNote;
 import io.raftlog.protocol.ByteStrings;
@@ -20,8 +21,8 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
- * A record of raftlog's own in the group log. It describes a rebalance, an offset reset, or the partition count of a
- * topic. A note is written together with the records of Kafka's coordinator library, so that both change atomically.
+ * A record of raftlog's own in the group log. It describes a rebalance, an offset reset, the partition count of a
+ * topic, or the group's owner. A note about a change is written together with the records of Kafka's coordinator library.
  * {@link GroupRecordSerde} encodes notes, because the library's serializer accepts only its own messages.
  *
  * <p>Immutable.
@@ -65,6 +66,7 @@ final class GroupNote implements ApiMessage {
                 ByteStrings.uuid(noteKey.getTopicId());
                 parse(TopicNote.parser(), value);
             }
+            case OWNER -> parse(OwnerNote.parser(), value);
             // The kind is unknown, so a later version of raftlog wrote this note. Keep it unchanged.
             case KIND_NOT_SET -> {}
         }

@@ -267,6 +267,7 @@ final class GroupOperations {
     }
 
     CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> commit(Commit commit) {
+        capacity.claim(commit.groupId(), commit.owner());
         if (commit.member().isEmpty()) {
             requireNoMembers(commit.groupId());
             capacity.requireRoomForGroup(commit.groupId());
@@ -283,6 +284,7 @@ final class GroupOperations {
      */
     CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> commitInTransaction(
             Commit commit, TransactionalProducer producer) {
+        capacity.claim(commit.groupId(), commit.owner());
         Map<PartitionId, Refusal> refused = new HashMap<>();
         List<Offset> accepted = validate(commit, refused);
         Map<String, UUID> topicIds = new HashMap<>();
@@ -307,7 +309,7 @@ final class GroupOperations {
      */
     CoordinatorResult<TxnOffsetCommitResponseData, CoordinatorRecord> commitInTransaction(
             AuthorizableRequestContext context, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
-        capacity.requireRoomForPendingOffsets();
+        capacity.requireRoomForPendingOffsets(request.groupId());
         capacity.requireRoomForGroup(request.groupId());
         var result = library.commitTransactionalOffset(context, request);
         requireRoomForOffsets(request.groupId(), result.records());
@@ -317,11 +319,10 @@ final class GroupOperations {
 
     /** Returns the offsets that may be committed, and adds the reasons for all others to {@code refused}. */
     private List<Offset> validate(Commit commit, Map<PartitionId, Refusal> refused) {
-        long room = capacity.roomForOffsets(
-                commit.groupId(),
-                commit.offsets().stream()
-                        .filter(offset -> isNew(commit.groupId(), offset))
-                        .count());
+        long wanted = commit.offsets().stream()
+                .filter(offset -> isNew(commit.groupId(), offset))
+                .count();
+        long room = capacity.roomForOffsets(commit.groupId(), wanted);
         List<Offset> accepted = new ArrayList<>();
         Map<PartitionId, Offset> committed =
                 commit.rewind() ? Map.of() : offsets.of(commit.groupId(), commit.offsets());
@@ -330,7 +331,7 @@ final class GroupOperations {
             Optional<Refusal> refusal =
                     rules.refusal(commit, offset, Optional.ofNullable(committed.get(offset.partition())));
             if (refusal.isEmpty() && added && room <= 0) {
-                refusal = Optional.of(CoordinatorRefusals.tooManyOffsets(commit.groupId(), settings.limits()));
+                refusal = Optional.of(capacity.tooManyOffsets(commit.groupId(), wanted));
             }
             if (refusal.isPresent()) {
                 refused.put(offset.partition(), refusal.get());

@@ -70,6 +70,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     }
 
     private final GroupSettings settings;
+    private final Authorizer authorizer;
     private final LatestMetadata images;
     private final CoordinatorLifecycle lifecycle;
     private final Executor callbacks;
@@ -89,6 +90,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
             Executor callbacks,
             Runnable onClose) {
         this.settings = settings;
+        this.authorizer = authorizer;
         this.images = images;
         this.lifecycle = new CoordinatorLifecycle(settings, authorizer, images, threads, lifecycleExecutor, timer);
         this.callbacks = callbacks;
@@ -133,6 +135,11 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         lifecycle.ended();
     }
 
+    /** See {@link Authorizer#owner}. */
+    String owner(Caller caller) {
+        return authorizer.owner(caller);
+    }
+
     GroupSettings settings() {
         return settings;
     }
@@ -168,6 +175,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         String groupId = request.getGroupId();
         var changed = new AtomicBoolean();
         return write(groupId, "heartbeat", operations -> {
+                    operations.capacity().claim(groupId, owner(caller));
                     var result = operations.heartbeat(request, caller);
                     changed.set(!result.records().isEmpty() || operations.unsettled(groupId));
                     return result;

@@ -154,7 +154,7 @@ public final class KafkaGroups {
         Set<String> protocols = new HashSet<>();
         request.protocols().removeIf(protocol -> !protocols.add(protocol.name()));
         CompletableFuture<JoinGroupResponseData> joined = new CompletableFuture<>();
-        submit("join", operations -> {
+        submit("join", context, request.groupId(), operations -> {
                     operations.guards().validateJoin(request);
                     if (operations.guards().isStatic(request)) {
                         request.setRebalanceTimeoutMs(
@@ -199,7 +199,7 @@ public final class KafkaGroups {
         withGroupId(
                         request.groupId(),
                         () -> submit("sync", operations -> {
-                            operations.capacity().requireRoomToGrow(bytes);
+                            operations.capacity().requireRoomToGrow(request.groupId(), bytes);
                             return operations.applyKafkaRequest(
                                     request.groupId(),
                                     false,
@@ -215,11 +215,18 @@ public final class KafkaGroups {
     }
 
     public CompletableFuture<HeartbeatResponseData> heartbeat(RequestContext context, HeartbeatRequestData request) {
-        return write(
-                        "classic-heartbeat",
-                        request.groupId(),
-                        Trigger.TOPICS,
-                        library -> library.classicGroupHeartbeat(context, request))
+        String groupId = request.groupId();
+        return withGroupId(
+                        groupId,
+                        () -> submit(
+                                "classic-heartbeat",
+                                context,
+                                groupId,
+                                operations -> operations.applyKafkaRequest(
+                                        groupId,
+                                        false,
+                                        Trigger.TOPICS,
+                                        library -> library.classicGroupHeartbeat(context, request))))
                 .exceptionally(failure -> {
                     Errors error = error(failure);
                     // As in Kafka, a heartbeat succeeds while the coordinator is loading.
@@ -254,6 +261,7 @@ public final class KafkaGroups {
     public CompletableFuture<ConsumerGroupHeartbeatResponseData> consumerHeartbeat(
             RequestContext context, ConsumerGroupHeartbeatRequestData request) {
         return memberHeartbeat(
+                        context,
                         request.groupId(),
                         request.memberId(),
                         request.memberEpoch(),
@@ -278,6 +286,7 @@ public final class KafkaGroups {
     public CompletableFuture<StreamsGroupHeartbeatResult> streamsHeartbeat(
             RequestContext context, StreamsGroupHeartbeatRequestData request, Predicate<String> visible) {
         return memberHeartbeat(
+                        context,
                         request.groupId(),
                         request.memberId(),
                         request.memberEpoch(),
@@ -308,6 +317,7 @@ public final class KafkaGroups {
     }
 
     private <T> CompletableFuture<T> memberHeartbeat(
+            RequestContext context,
             String groupId,
             String memberId,
             int memberEpoch,
@@ -326,7 +336,7 @@ public final class KafkaGroups {
                         ? RebalanceCause.REBALANCE_CAUSE_MEMBER_LEFT
                         : RebalanceCause.REBALANCE_CAUSE_SUBSCRIPTION_CHANGED;
         var changed = new AtomicBoolean();
-        return submit("member-heartbeat", operations -> {
+        return submit("member-heartbeat", context, groupId, operations -> {
                     if (joins) {
                         operations.capacity().requireRoomForMember(new MemberKey(groupId, memberId));
                     }
@@ -385,6 +395,8 @@ public final class KafkaGroups {
                 request.duplicate().setTopics(topics).setRetentionTimeMs(OffsetCommitRequest.DEFAULT_RETENTION_TIME);
         return submit(
                         "commit",
+                        context,
+                        known.groupId(),
                         operations -> operations.applyKafkaRequest(known.groupId(), true, Trigger.TOPICS, library -> {
                             topics.forEach(this::requireNotDeleted);
                             return library.commitOffset(context, known);
@@ -447,8 +459,11 @@ public final class KafkaGroups {
                                         : groups.submit(epoch -> epoch.write(
                                                 "commit-in-transaction",
                                                 producer,
-                                                operations ->
-                                                        operations.commitInTransaction(context, known, topicIds)))))
+                                                claiming(
+                                                        context,
+                                                        known.groupId(),
+                                                        operations -> operations.commitInTransaction(
+                                                                context, known, topicIds))))))
                 .exceptionally(failure -> refused(context, known, error(failure)))
                 .thenApply(committed -> response.merge(committed).build().data());
     }
@@ -676,6 +691,24 @@ public final class KafkaGroups {
     private <T> CompletableFuture<T> submit(
             String name, Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
         return groups.submit(epoch -> epoch.write(name, operation));
+    }
+
+    private <T> CompletableFuture<T> submit(
+            String name,
+            RequestContext context,
+            String groupId,
+            Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
+        return submit(name, claiming(context, groupId, operation));
+    }
+
+    /** Returns an operation that first makes the caller the owner of a group that has none. */
+    private <R> Function<GroupOperations, R> claiming(
+            RequestContext context, String groupId, Function<GroupOperations, R> operation) {
+        String user = groups.owner(callerOf(context));
+        return operations -> {
+            operations.capacity().claim(groupId, user);
+            return operation.apply(operations);
+        };
     }
 
     /** Reads the latest state, and completes once that state is replicated to a majority. */

@@ -5,6 +5,7 @@ import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
@@ -56,6 +57,10 @@ final class LibraryGroups {
         return groups.groupIds().size();
     }
 
+    Set<String> ids() {
+        return groups.groupIds();
+    }
+
     boolean exists(String groupId) {
         return groups.groupIds().contains(groupId);
     }
@@ -101,20 +106,27 @@ final class LibraryGroups {
      */
     long bytesOfClassicGroups(Predicate<String> hasRecords) {
         long bytes = 0;
-        long pending = 0;
+        boolean pending = false;
         for (String groupId : groups.groupIds()) {
-            if (groups.group(groupId) instanceof ClassicGroup group) {
-                bytes += hasRecords.test(groupId) ? 0 : bytesOfGroup(groupId);
-                pending += group.numPendingJoinMembers();
-                for (ClassicGroupMember member : group.allMembers()) {
-                    bytes += bytesOfMember(groupId, member.clientId(), member.groupInstanceId())
-                            + member.protocolType().length()
-                            + bytesOf(member.supportedProtocols());
-                }
-            }
+            bytes += bytesOfClassicGroup(groupId, hasRecords);
+            pending |= groups.group(groupId) instanceof ClassicGroup group && group.numPendingJoinMembers() > 0;
         }
-        bytes += pending * pendingMemberBytes;
-        pendingMemberBytes = pending == 0 ? 0 : pendingMemberBytes;
+        pendingMemberBytes = pending ? pendingMemberBytes : 0;
+        return bytes;
+    }
+
+    /** One group's part of {@link #bytesOfClassicGroups}; 0 unless it is a classic group. */
+    long bytesOfClassicGroup(String groupId, Predicate<String> hasRecords) {
+        if (!(groups.group(groupId) instanceof ClassicGroup group)) {
+            return 0;
+        }
+        long bytes = (hasRecords.test(groupId) ? 0 : bytesOfGroup(groupId))
+                + group.numPendingJoinMembers() * pendingMemberBytes;
+        for (ClassicGroupMember member : group.allMembers()) {
+            bytes += bytesOfMember(groupId, member.clientId(), member.groupInstanceId())
+                    + member.protocolType().length()
+                    + bytesOf(member.supportedProtocols());
+        }
         return bytes;
     }
 

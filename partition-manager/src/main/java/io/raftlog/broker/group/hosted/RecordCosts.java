@@ -1,7 +1,11 @@
 package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.config.GroupLimits;
+import io.raftlog.metadata.v1.NoteKey;
+import java.lang.reflect.Method;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
@@ -46,6 +50,18 @@ final class RecordCosts {
 
     private record Pending(long producerId, ApiMessage key) {}
 
+    /** The accessor of the group id. The keys of the Kafka library all have one, but no common interface. */
+    private static final ClassValue<Method> GROUP_ID = new ClassValue<>() {
+        @Override
+        protected Method computeValue(Class<?> key) {
+            return Arrays.stream(key.getMethods())
+                    .filter(method -> method.getName().equals("groupId")
+                            || method.getName().equals("group"))
+                    .findAny()
+                    .orElseThrow(() -> new IllegalStateException(key + " has no group id"));
+        }
+    };
+
     private final TimelineHashMap<Object, Long> costs;
     private final TimelineLong total;
 
@@ -56,6 +72,25 @@ final class RecordCosts {
 
     long bytes() {
         return total.get();
+    }
+
+    /** Reports each record's group and part of {@link #bytes}. */
+    void forEach(ObjLongConsumer<String> action) {
+        costs.forEach((key, bytes) -> action.accept(groupOf(key), bytes));
+    }
+
+    /** The group id in the key of one of the Kafka library's records, or in a key of {@link #costs}. */
+    static String groupOf(Object key) {
+        if (key instanceof NoteKey note) {
+            return note.getGroupId();
+        } else if (key instanceof Pending pending) {
+            return groupOf(pending.key());
+        }
+        try {
+            return (String) GROUP_ID.get(key.getClass()).invoke(key);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this version of Kafka's coordinator library is not supported", e);
+        }
     }
 
     void replay(CoordinatorRecord record) {

@@ -51,7 +51,7 @@ final class ClusterService {
                 ClusterGrpc.getAlterTopicMethod(),
                 ClusterService::permissions,
                 (caller, request) -> handlers.topics()
-                        .alter(request, List.of())
+                        .alter(caller, request, List.of())
                         .thenApply(altered -> altered.toBuilder()
                                 .setTopic(api.view(caller).filter(altered.getTopic()))
                                 .build()));

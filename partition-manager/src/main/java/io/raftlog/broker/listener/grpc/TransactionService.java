@@ -29,7 +29,7 @@ final class TransactionService {
                                         .distinct()
                                         .map(WRITE::topic))
                         .toList(),
-                (caller, request) -> transactions.begin(request));
+                transactions::begin);
         endpoints.bulk(
                 TransactionsGrpc.getListTransactionsMethod(),
                 request -> List.of(),

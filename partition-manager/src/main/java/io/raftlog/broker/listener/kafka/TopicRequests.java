@@ -250,6 +250,7 @@ final class TopicRequests {
                         topic -> {
                             access.require(ALTER.topic(topic.name()));
                             return current.thenCompose(image -> creation.addPartitions(
+                                            access.caller(),
                                             image,
                                             topic.name(),
                                             topic.count(),

@@ -87,7 +87,8 @@ final class TransactionRequests {
 
     void serveIn(KafkaApis apis) {
         apis.<InitProducerIdRequest>serve(
-                ApiKeys.INIT_PRODUCER_ID, (context, request) -> initProducer(request.data(), request.version()));
+                ApiKeys.INIT_PRODUCER_ID,
+                (context, request) -> initProducer(request.data(), request.version(), backend.access(context)));
         apis.<AddPartitionsToTxnRequest>serve(
                 ApiKeys.ADD_PARTITIONS_TO_TXN,
                 (context, request) -> addPartitions(request.data(), request.version(), backend.access(context)));
@@ -102,7 +103,7 @@ final class TransactionRequests {
     }
 
     private CompletableFuture<InitProducerIdResponseData> initProducer(
-            InitProducerIdRequestData request, short version) {
+            InitProducerIdRequestData request, short version, RequestAccess access) {
         String id = request.transactionalId();
         var response = new InitProducerIdResponseData().setProducerEpoch(RecordBatch.NO_PRODUCER_EPOCH);
         if ((request.producerId() == RecordBatch.NO_PRODUCER_ID)
@@ -122,7 +123,7 @@ final class TransactionRequests {
         var current = new TransactionalProducer(id, request.producerId(), request.producerEpoch());
         return attempt(
                 () -> transactions
-                        .initProducer(current, request.transactionTimeoutMs())
+                        .initProducer(access.caller(), current, request.transactionTimeoutMs())
                         .thenApply(next -> response.setProducerId(next.id()).setProducerEpoch(next.epoch())),
                 refusal -> response.setErrorCode(initError(refusal, version).code()));
     }

@@ -186,11 +186,15 @@ abstract class KafkaGroupRequests {
     }
 
     static RequestContext context(ApiKeys api, short version) {
+        return context(api, version, Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"));
+    }
+
+    static RequestContext context(ApiKeys api, short version, Caller caller) {
         return new RequestContext(
                 new RequestHeader(api, version, "client", 1),
                 "connection",
                 InetAddress.getLoopbackAddress(),
-                new CallerPrincipal(Caller.anonymous(InetAddress.getLoopbackAddress(), "connection")),
+                new CallerPrincipal(caller),
                 ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT),
                 SecurityProtocol.PLAINTEXT,
                 ClientInformation.EMPTY,

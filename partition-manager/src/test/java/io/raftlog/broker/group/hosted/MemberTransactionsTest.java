@@ -8,6 +8,7 @@ import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.transaction.TransactionalProducer;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
@@ -144,7 +145,8 @@ class MemberTransactionsTest {
                         member.self(),
                         all,
                         false,
-                        Optional.of(new TransactionalProducer(transaction, PRODUCER, (short) 0))));
+                        Optional.of(new TransactionalProducer(transaction, PRODUCER, (short) 0)),
+                        UserShare.NO_OWNER));
     }
 
     /** Commits the transaction and applies its offsets, but writes no marker to the output partition. */

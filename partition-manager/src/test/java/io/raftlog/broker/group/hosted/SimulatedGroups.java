@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
@@ -26,6 +27,7 @@ import io.raftlog.common.Futures;
 import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.MemoryGroupLog;
 import io.raftlog.metadata.MetadataReply;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
@@ -61,6 +63,18 @@ final class SimulatedGroups {
     static final int HEARTBEAT_MS = 1_000;
     static final Duration RETENTION = Duration.ofHours(1);
 
+    private static final Authorizer USERS_HAVE_SHARES = new Authorizer() {
+        @Override
+        public boolean allows(Caller caller, Permission permission) {
+            return true;
+        }
+
+        @Override
+        public String owner(Caller caller) {
+            return caller.isAnonymous() ? UserShare.NO_OWNER : caller.principal();
+        }
+    };
+
     final VirtualEnvironment world = new VirtualEnvironment();
     final MemoryGroupLog log = new MemoryGroupLog();
     private final Deque<Runnable> lifecycle = new ArrayDeque<>();
@@ -82,7 +96,7 @@ final class SimulatedGroups {
                             limits,
                             RETENTION,
                             Map.of("group.initial.rebalance.delay.ms", 500)),
-                    Authorizer.ALLOW_ALL,
+                    USERS_HAVE_SHARES,
                     log.images,
                     world::open,
                     lifecycle::add,
@@ -187,12 +201,19 @@ final class SimulatedGroups {
 
     CompletableFuture<Map<PartitionId, Refusal>> commit(Optional<MemberEpoch> member, int partition, long offset) {
         return coordinator()
-                .commit(new Commit(GROUP, member, List.of(offset(partition, offset)), false, Optional.empty()));
+                .commit(new Commit(
+                        GROUP,
+                        member,
+                        List.of(offset(partition, offset)),
+                        false,
+                        Optional.empty(),
+                        UserShare.NO_OWNER));
     }
 
     /** Commits offsets as a client that is not a group member. */
     CompletableFuture<Map<PartitionId, Refusal>> commit(String groupId, List<Offset> offsets) {
-        return coordinator().commit(new Commit(groupId, Optional.empty(), offsets, false, Optional.empty()));
+        return coordinator()
+                .commit(new Commit(groupId, Optional.empty(), offsets, false, Optional.empty(), UserShare.NO_OWNER));
     }
 
     CompletableFuture<GroupHeartbeatResponse> heartbeat(UUID memberId, int epoch, Set<PartitionId> owned) {
