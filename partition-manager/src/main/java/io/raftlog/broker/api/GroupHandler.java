@@ -178,8 +178,9 @@ public final class GroupHandler {
     }
 
     /** @param authorize throws {@link RequestException} unless the caller may move the offsets of a topic */
-    public CompletableFuture<ResetOffsetsResponse> resetOffsets(ResetOffsetsRequest request, Consumer<UUID> authorize) {
-        return atCoordinator(request.getGroupId(), () -> resets.reset(request, authorize));
+    public CompletableFuture<ResetOffsetsResponse> resetOffsets(
+            ResetOffsetsRequest request, Caller caller, Consumer<UUID> authorize) {
+        return atCoordinator(request.getGroupId(), () -> resets.reset(request, caller, authorize));
     }
 
     /** @param authorize as for {@link #resetOffsets} */

@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.GroupCoordinator;
@@ -40,7 +41,8 @@ import java.util.stream.IntStream;
 record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata, LeaderQueries leaders) {
     private static final LogBounds UNKNOWN = new LogBounds(-1, -1);
 
-    CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request, Consumer<UUID> authorize) {
+    CompletableFuture<ResetOffsetsResponse> reset(
+            ResetOffsetsRequest request, Caller caller, Consumer<UUID> authorize) {
         if (request.getTargetCase() == ResetOffsetsRequest.TargetCase.TARGET_NOT_SET) {
             throw RequestException.invalid("a target is needed: earliest, latest, offset, timestamp or shift_by");
         }
@@ -48,7 +50,7 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
                 .thenCompose(offsets -> select(offsets, request.getTopicsList()))
                 .thenCompose(selected -> plan(selected, authorize, from -> move(from, request)))
                 .thenCompose(moves -> request.getApply()
-                        ? withErrors(moves, coordinator.reset(request.getGroupId(), targets(moves)))
+                        ? withErrors(moves, coordinator.reset(request.getGroupId(), targets(moves), caller))
                         : CompletableFuture.completedFuture(moves))
                 .thenApply(moves -> ResetOffsetsResponse.newBuilder()
                         .addAllMoves(moves)

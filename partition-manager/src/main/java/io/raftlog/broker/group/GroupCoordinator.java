@@ -83,9 +83,10 @@ public interface GroupCoordinator {
      * Sets the offsets of a group without members, and stores the previous ones for an undo.
      *
      * @param offsets a negative offset deletes the committed one
+     * @param caller becomes the owner of a group that has none, if shares apply to it
      * @return the refused offsets
      */
-    CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets);
+    CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets, Caller caller);
 
     /** Returns the group's most recent offset reset. Fails if there was none, or if it has been undone. */
     CompletableFuture<PastReset> lastReset(String groupId);

@@ -131,14 +131,23 @@ final class GroupCapacity {
                 index,
                 libraryGroups,
                 owners,
+                timer,
                 time,
-                () -> new Amounts(libraryGroups.count(), index.offsetCount(), usedBytes()),
+                () -> new Amounts(
+                        libraryGroups.count(),
+                        index.offsetCount() + index.pendingNewOffsets().size(),
+                        usedBytes()),
                 () -> evictable(list()));
     }
 
-    /** See {@link GroupOwners#claim}. */
+    GroupOwners owners() {
+        return owners;
+    }
+
+    /** Charges the current operation to a user: its timeouts, and its group if that has no owner. */
     void claim(String groupId, String user) {
         owners.claim(groupId, user);
+        timer.chargeTo(user);
     }
 
     /**
@@ -233,7 +242,7 @@ final class GroupCapacity {
         }
         long growth = index.costs().growth(result.records());
         if (growth > 0) {
-            // Only a write of owners has several groups that grow. It consists of notes, which are not charged here.
+            // The records that grow belong to one group, unless all are notes. Notes alone are not limited by a share.
             result.records().stream()
                     .filter(record -> !GroupNote.is(record))
                     .findFirst()

@@ -73,6 +73,7 @@ final class GroupIndex {
     private final GroupMaps<String, OffsetKey, UUID> offsets;
 
     private final TimelineInteger offsetCount;
+    private final TimelineHashSet<OffsetCommitKey> pendingNewOffsets;
     private final TimelineHashMap<String, Long> lastUsedMs;
 
     /**
@@ -93,6 +94,7 @@ final class GroupIndex {
         notes = new GroupMaps<>(registry);
         offsets = new GroupMaps<>(registry);
         offsetCount = new TimelineInteger(registry);
+        pendingNewOffsets = new TimelineHashSet<>(registry, 0);
         lastUsedMs = new TimelineHashMap<>(registry, 0);
     }
 
@@ -122,6 +124,26 @@ final class GroupIndex {
     /** The number of committed offsets of all groups. */
     int offsetCount() {
         return offsetCount.get();
+    }
+
+    /** The offsets that {@link #offsetCount()} gains if all open transactions commit. */
+    Set<OffsetCommitKey> pendingNewOffsets() {
+        return pendingNewOffsets;
+    }
+
+    void addPending(long producerId, CoordinatorRecord record) {
+        costs.addPending(producerId, record);
+        if (record.key() instanceof OffsetCommitKey key && !hasOffset(key.group(), key.topic(), key.partition())) {
+            pendingNewOffsets.add(key);
+        }
+    }
+
+    /** @param last whether no other open transaction has this offset */
+    void removePending(long producerId, ApiMessage key, boolean last) {
+        costs.removePending(producerId, key);
+        if (last) {
+            pendingNewOffsets.remove(key);
+        }
     }
 
     boolean hasOffset(String groupId, String topic, int partition) {
@@ -335,6 +357,7 @@ final class GroupIndex {
             offsets.put(offset.group(), key, TopicsImage.uuid(value.topicId()));
             if (!known) {
                 offsetCount.increment();
+                pendingNewOffsets.remove(offset);
             }
             markUsed(offset.group(), value.commitTimestamp());
         } else if (known) {

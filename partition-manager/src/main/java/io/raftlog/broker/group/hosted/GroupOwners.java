@@ -10,7 +10,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 
 /**
- * Knows for whose {@link UserShare} each group counts: the first user with a share that joins it or commits to it.
+ * Knows for whose {@link UserShare} each group counts: the first user with a share that joins it or sets its offsets.
  *
  * <p>The owner is stored in a {@link GroupNote}, by a separate write. The operation that creates a group cannot always
  * write one: it may be part of a transaction, or change a classic group only in memory. Until then the owner is a claim in
@@ -44,6 +44,18 @@ final class GroupOwners {
             claims.putIfAbsent(groupId, user);
             lastClaimed = groupId;
             scheduleWrite();
+        }
+    }
+
+    /**
+     * Must precede the replay of a note's tombstone. A group's notes are deleted with its last offset, but a classic group
+     * then stays in memory, and must still count for its owner.
+     */
+    void beforeDeletionOf(NoteKey note) {
+        if (note.hasOwner()
+                && groups.exists(note.getGroupId())
+                && index.note(note).isPresent()) {
+            claims.put(note.getGroupId(), of(note.getGroupId()));
         }
     }
 

@@ -2,6 +2,7 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.v1.NoteKey;
 import java.util.HashSet;
 import java.util.List;
@@ -98,6 +99,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 releaseSnapshot();
             }
             throw refused;
+        } finally {
+            timer.chargeTo(UserShare.NO_OWNER);
         }
     }
 
@@ -170,6 +173,9 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     @Override
     public void replay(long offset, long producerId, short producerEpoch, CoordinatorRecord record) {
         if (GroupNote.is(record)) {
+            if (record.value() == null) {
+                capacity.owners().beforeDeletionOf(GroupNote.keyOf(record));
+            }
             index.replayNote(record);
         } else {
             library.replay(offset, producerId, producerEpoch, record);
@@ -183,7 +189,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
             } else {
                 pending.put(producerId, record.key(), record);
                 pendingByKey.put(record.key(), producerId, record);
-                index.costs().addPending(producerId, record);
+                index.addPending(producerId, record);
             }
         }
     }
@@ -200,7 +206,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     private void removePending(long producerId, ApiMessage key) {
         pending.remove(producerId, key);
         pendingByKey.remove(key, producerId);
-        index.costs().removePending(producerId, key);
+        index.removePending(producerId, key, pendingByKey.of(key).isEmpty());
     }
 
     @Override

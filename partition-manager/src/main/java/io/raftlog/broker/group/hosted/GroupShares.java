@@ -38,6 +38,7 @@ final class GroupShares {
     private final GroupIndex index;
     private final LibraryGroups groups;
     private final GroupOwners owners;
+    private final GroupTimer timer;
     private final Time time;
     private final Supplier<Amounts> used;
     private final Supplier<Collection<String>> evictable;
@@ -51,12 +52,14 @@ final class GroupShares {
             GroupIndex index,
             LibraryGroups groups,
             GroupOwners owners,
+            GroupTimer timer,
             Time time,
             Supplier<Amounts> used,
             Supplier<Collection<String>> evictable) {
         this.index = index;
         this.groups = groups;
         this.owners = owners;
+        this.timer = timer;
         this.time = time;
         this.used = used;
         this.evictable = evictable;
@@ -98,6 +101,9 @@ final class GroupShares {
                 byOwner.merge(owners.of(groupId), group, Amounts::plus);
             }
         }
+        timer.forEach((user, bytes) -> byOwner.merge(user, new Amounts(0, 0, bytes), Amounts::plus));
+        index.pendingNewOffsets()
+                .forEach(offset -> byOwner.merge(owners.of(offset.group()), new Amounts(0, 1, 0), Amounts::plus));
         return new Count(time.hiResClockMs(), used.get(), free, byOwner);
     }
 }

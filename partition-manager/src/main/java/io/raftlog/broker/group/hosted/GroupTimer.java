@@ -3,12 +3,14 @@ package io.raftlog.broker.group.hosted;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.protocol.v1.RebalanceCause;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ObjLongConsumer;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
@@ -45,8 +47,11 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
     private final RebalanceHistory history;
     private final UnaryOperator<CoordinatorResult<Void, CoordinatorRecord>> admission;
     private final SdkSessions sessions;
-    private final Set<String> longKeys = new HashSet<>();
+    /** The user whose request scheduled each timeout with a long key. */
+    private final Map<String, String> longKeys = new HashMap<>();
+
     private long bytes;
+    private String user = UserShare.NO_OWNER;
 
     /**
      * @param admission checks the result of a timeout against the groups' capacity limits: returns the result to write,
@@ -66,6 +71,16 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
     /** The estimated heap bytes of the pending timeouts whose keys are longer than {@link #ORDINARY_KEY_CHARS}. */
     long bytes() {
         return bytes;
+    }
+
+    /** Sets the user for whose {@link UserShare} the next timeouts count. */
+    void chargeTo(String user) {
+        this.user = user;
+    }
+
+    /** Reports each timeout's user and part of {@link #bytes}. */
+    void forEach(ObjLongConsumer<String> action) {
+        longKeys.forEach((key, charged) -> action.accept(charged, BYTES_PER_KEY_CHAR * key.length()));
     }
 
     @Override
@@ -109,7 +124,7 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
      */
     private TimeoutOperation<CoordinatorRecord> track(
             String key, boolean retry, TimeoutOperation<CoordinatorRecord> operation) {
-        if (key.length() > ORDINARY_KEY_CHARS && longKeys.add(key)) {
+        if (key.length() > ORDINARY_KEY_CHARS && longKeys.putIfAbsent(key, user) == null) {
             bytes += BYTES_PER_KEY_CHAR * key.length();
         }
         return () -> {
@@ -129,7 +144,7 @@ final class GroupTimer implements CoordinatorTimer<CoordinatorRecord> {
     }
 
     private void release(String key) {
-        if (longKeys.remove(key)) {
+        if (longKeys.remove(key) != null) {
             bytes -= BYTES_PER_KEY_CHAR * key.length();
         }
     }

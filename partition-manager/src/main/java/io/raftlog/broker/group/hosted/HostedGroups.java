@@ -276,8 +276,11 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     }
 
     @Override
-    public CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets) {
-        return write(groupId, "reset", operations -> operations.reset(groupId, offsets));
+    public CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets, Caller caller) {
+        return write(groupId, "reset", operations -> {
+            operations.capacity().claim(groupId, owner(caller));
+            return operations.reset(groupId, offsets);
+        });
     }
 
     @Override

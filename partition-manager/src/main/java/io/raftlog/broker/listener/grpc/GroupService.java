@@ -81,7 +81,7 @@ final class GroupService {
                                 Stream.of(READ.group(request.getGroupId())),
                                 request.getTopicsList().stream().map(topic -> READ.topic(topic.getTopic())))
                         .toList(),
-                (caller, request) -> groups.resetOffsets(request, requireRead(api, caller, "ResetOffsets")));
+                (caller, request) -> groups.resetOffsets(request, caller, requireRead(api, caller, "ResetOffsets")));
         endpoints.bulk(
                 GroupsGrpc.getUndoResetMethod(),
                 request -> List.of(READ.group(request.getGroupId())),

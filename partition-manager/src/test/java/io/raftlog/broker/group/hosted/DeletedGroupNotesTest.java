@@ -53,7 +53,7 @@ class DeletedGroupNotesTest {
     @Test
     void anOffsetsOnlyGroupIsDeletedWithItsLastOffset() {
         committed(groups.offset(0, 5));
-        groups.await(groups.coordinator().reset(GROUP, List.of(groups.offset(0, 2))));
+        groups.await(groups.reset(GROUP, List.of(groups.offset(0, 2))));
         assertThat(notes()).extracting(NoteKey::getKindCase).contains(KindCase.RESET, KindCase.TOPIC_ID);
 
         groups.log.deleteTopic(TOPIC);

@@ -75,11 +75,11 @@ class GroupLimitsTest {
         SimulatedGroups groups = new SimulatedGroups(PARTITIONS, new GroupLimits(PLENTY, PLENTY, 2));
         committed(groups, "a", 5, 0);
 
-        Refusal refusal = refusal(groups, groups.coordinator().reset("a", at(groups, 1, 0, 1, 2)));
+        Refusal refusal = refusal(groups, groups.reset("a", at(groups, 1, 0, 1, 2)));
 
         assertRefused(refusal, "\"a\"", "2", "group.max.offsets");
         assertThat(offsets(groups, "a")).isEqualTo(Map.of(0, 5L));
-        groups.await(groups.coordinator().reset("a", at(groups, 1, 0, 1)));
+        groups.await(groups.reset("a", at(groups, 1, 0, 1)));
         assertThat(offsets(groups, "a")).isEqualTo(Map.of(0, 1L, 1, 1L));
     }
 

@@ -97,7 +97,7 @@ class OrphanedGroupRecordsTest {
         commits(roomForTwo, deleted, TOPIC);
         commits(roomForTwo, second, "u");
         Offset to = new Offset(deleted, TOPIC, 2, -1, "");
-        roomForTwo.await(roomForTwo.coordinator().reset(GROUP, List.of(to)));
+        roomForTwo.await(roomForTwo.reset(GROUP, List.of(to)));
         PastReset reset = roomForTwo.await(roomForTwo.coordinator().lastReset(GROUP));
         roomForTwo.log.deleteTopic(TOPIC);
         roomForTwo.settle();

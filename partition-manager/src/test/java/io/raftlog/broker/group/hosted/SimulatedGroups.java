@@ -216,6 +216,10 @@ final class SimulatedGroups {
                 .commit(new Commit(groupId, Optional.empty(), offsets, false, Optional.empty(), UserShare.NO_OWNER));
     }
 
+    CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets) {
+        return coordinator().reset(groupId, offsets, Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"));
+    }
+
     CompletableFuture<GroupHeartbeatResponse> heartbeat(UUID memberId, int epoch, Set<PartitionId> owned) {
         return send(coordinator(), heartbeatRequest(memberId, epoch, owned));
     }
