@@ -97,7 +97,9 @@ record Consensus(
                 storage.generation().contacts(config.foundingNodes()),
                 images,
                 known,
-                node.resources().add(new FeedReceiver(config.nodeId(), port, images, known, liveness::suspects)),
+                node.resources()
+                        .add(new FeedReceiver(
+                                config.nodeId(), port, images, known, liveness::suspects, System::nanoTime)),
                 MetadataGroup.TIMEOUT);
         var voters = new VoterQueries(config.nodeId(), metadata, liveness::mayLead);
         node.resources().add(voters.serve());

@@ -10,7 +10,9 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
@@ -53,6 +55,13 @@ public final class PeerPorts implements AutoCloseable {
         hosts.put(new RaftMember(nodeId, new NodeAddress("127.0.0.1", bound)), host);
         hosts.values().forEach(each -> hosts.keySet().forEach(each.peers().port()::addNode));
         return host.peers().port();
+    }
+
+    /** The running nodes, ordered by id. */
+    public List<RaftMember> members() {
+        return hosts.keySet().stream()
+                .sorted(Comparator.comparingInt(RaftMember::nodeId))
+                .toList();
     }
 
     public void stop(int nodeId) throws IOException {

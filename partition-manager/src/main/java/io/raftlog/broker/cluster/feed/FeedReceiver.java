@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,17 +48,26 @@ public final class FeedReceiver implements AutoCloseable {
     private final LatestMetadata images;
     private final KnownVoters voters;
     private final IntPredicate suspects;
+    private final LongSupplier nanoTime;
     private volatile @Nullable Subscription subscription;
 
     /** Guarded by {@code this}. */
     private boolean closed;
 
-    public FeedReceiver(int nodeId, PeerPort port, LatestMetadata images, KnownVoters voters, IntPredicate suspects) {
+    /** @param nanoTime a monotonic clock */
+    public FeedReceiver(
+            int nodeId,
+            PeerPort port,
+            LatestMetadata images,
+            KnownVoters voters,
+            IntPredicate suspects,
+            LongSupplier nanoTime) {
         this.nodeId = nodeId;
         this.port = port;
         this.images = images;
         this.voters = voters;
         this.suspects = suspects;
+        this.nanoTime = nanoTime;
     }
 
     /** Starts to follow the feed, unless this node already does. */
@@ -172,7 +182,7 @@ public final class FeedReceiver implements AutoCloseable {
             opened.send(FeedRequest.newBuilder().setIndex(index).build());
             FeedResponse response = opened.receive();
             leaderId = response.getLeaderId();
-            respondedAtNanos = System.nanoTime();
+            respondedAtNanos = nanoTime.getAsLong();
             if (response.hasChunk()) {
                 ByteString state = receiveState(response, opened);
                 update(() -> copy.install(state));
@@ -186,9 +196,9 @@ public final class FeedReceiver implements AutoCloseable {
         private boolean keepsUp(long sourceIndex, long requestedIndex) {
             if (sourceIndex >= awaitedIndex) {
                 awaitedIndex = voters.view().getIndex();
-                awaitedSinceNanos = System.nanoTime();
+                awaitedSinceNanos = nanoTime.getAsLong();
             }
-            return sourceIndex >= requestedIndex && System.nanoTime() - awaitedSinceNanos < MAX_LAG.toNanos();
+            return sourceIndex >= requestedIndex && nanoTime.getAsLong() - awaitedSinceNanos < MAX_LAG.toNanos();
         }
 
         private ByteString receiveState(FeedResponse first, PeerPort.Stream<FeedRequest, FeedResponse> opened)
@@ -217,7 +227,7 @@ public final class FeedReceiver implements AutoCloseable {
 
         int leaderId() {
             int leader = leaderId;
-            return leader != nodeId && System.nanoTime() - respondedAtNanos < LEADER_EXPIRY.toNanos() ? leader : 0;
+            return leader != nodeId && nanoTime.getAsLong() - respondedAtNanos < LEADER_EXPIRY.toNanos() ? leader : 0;
         }
 
         synchronized void cancel() {
