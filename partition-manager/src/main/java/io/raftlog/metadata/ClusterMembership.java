@@ -73,6 +73,14 @@ public record ClusterMembership(
         return repair.movesPaused();
     }
 
+    /** Whether a pause keeps a step from starting. It never holds the copy for a member that the Raft group has lost. */
+    public boolean isPaused(Reassignment step) {
+        return movesPaused()
+                && step.phase() == Reassignment.Phase.QUEUED
+                && !step.isRebuild()
+                && step.reason() != Reassignment.Reason.REPLENISH;
+    }
+
     public Optional<Reassignment> reassignment(PartitionId partition) {
         return Optional.ofNullable(reassignments.get(partition));
     }

@@ -181,6 +181,11 @@ final class MembershipRules {
                     "node " + nodeId + " holds no replica of " + draft.before().nameOf(partition),
                     "see the replicas: raftlog partition list");
         }
+        if (step != null && membership.isPaused(step)) {
+            // A pause does not expire, so the damaged replica must not wait for this move.
+            moves.rebuildBefore(step, nodeId);
+            return moves.settled();
+        }
         if (step != null) {
             return step.isRebuild() && step.involves(nodeId)
                     ? draft.done()
@@ -212,7 +217,7 @@ final class MembershipRules {
             case REMOVING -> {
                 moves.reassign(step.in(Reassignment.Phase.WIPING));
                 if (membership.state(step.incoming()) == NodeState.DOWN) {
-                    new RepairRules(draft).abandonRebuild(step.in(Reassignment.Phase.WIPING));
+                    moves.abandonRebuild(step.in(Reassignment.Phase.WIPING));
                 }
             }
             case WIPING -> moves.reassign(step.in(Reassignment.Phase.QUEUED));
@@ -268,12 +273,7 @@ final class MembershipRules {
         if (membership.state(nodeId) == NodeState.DOWN) {
             return draft.refused(inactive(nodeId));
         }
-        draft.change(it -> it.setState(nodeId, NodeState.ACTIVE));
-        membership.reassignments().values().stream()
-                .filter(move -> !move.isRebuild() && move.outgoing() == nodeId)
-                .filter(move -> move.phase() == Reassignment.Phase.QUEUED)
-                .forEach(moves::cancel);
-        return moves.settled();
+        return moves.activate(nodeId);
     }
 
     private Decision removeNode(RemoveNode command) {
@@ -299,16 +299,7 @@ final class MembershipRules {
         if (membership.state(nodeId) == state || membership.state(nodeId) == NodeState.LEAVING) {
             return moves.settled();
         }
-        draft.change(it -> it.setState(nodeId, state));
-        for (Reassignment inProgress : membership.reassignments().values()) {
-            if (inProgress.isRebuild() && inProgress.incoming() == nodeId) {
-                // Drop the rebuild on the node that is leaving, because the replica will move to another node.
-                moves.end(inProgress.partition());
-            } else if (inProgress.incoming() == nodeId && inProgress.phase() != Reassignment.Phase.REVERTING) {
-                moves.cancel(inProgress);
-            }
-        }
-        return moves.settled();
+        return moves.deactivate(nodeId, state);
     }
 
     /**

@@ -1,8 +1,6 @@
 package io.raftlog.metadata;
 
 import io.raftlog.metadata.v1.Maintenance;
-import io.raftlog.model.PartitionId;
-import java.util.List;
 
 /**
  * Applies the commands that mark nodes as down or up, and those with which operators hold repairs back. The metadata
@@ -35,46 +33,11 @@ public final class RepairRules {
                 || draft.activeNodes().stream().filter(other -> other != nodeId).count() < MIN_OTHER_NODES) {
             return draft.done();
         }
-        draft.change(it -> it.setState(nodeId, NodeState.DOWN));
-        for (Reassignment step : membership.reassignments().values()) {
-            if (step.incoming() == nodeId && step.isRebuild()) {
-                abandonRebuild(step);
-            } else if (step.incoming() == nodeId && step.phase() != Reassignment.Phase.REVERTING) {
-                moves.cancel(step);
-            }
-        }
-        return moves.settled();
-    }
-
-    /**
-     * Gives up a rebuild on a node that is down. The replica must first have left its Raft group. It is then dropped from
-     * the partition, which the planner replenishes. If it stayed listed, a node that returns would not rebuild it.
-     */
-    void abandonRebuild(Reassignment step) {
-        PartitionId partition = step.partition();
-        List<Integer> others = draft.replicas(partition).stream()
-                .filter(nodeId -> nodeId != step.incoming())
-                .toList();
-        if (step.phase() == Reassignment.Phase.ADDING) {
-            moves.reassign(step.in(Reassignment.Phase.REMOVING));
-        } else if (step.phase() != Reassignment.Phase.REMOVING && !others.isEmpty()) {
-            moves.end(partition);
-            draft.setReplicas(partition, others);
-            draft.change(it -> it.leave(partition, step.incoming()));
-        }
+        return moves.deactivate(nodeId, NodeState.DOWN);
     }
 
     Decision nodeUp(int nodeId) {
-        if (membership.state(nodeId) != NodeState.DOWN) {
-            return draft.done();
-        }
-        // Copies that have begun are completed, because cancelling one costs an election.
-        draft.change(it -> it.setState(nodeId, NodeState.ACTIVE));
-        membership.reassignments().values().stream()
-                .filter(move -> !move.isRebuild() && move.outgoing() == nodeId)
-                .filter(move -> move.phase() == Reassignment.Phase.QUEUED)
-                .forEach(moves::cancel);
-        return moves.settled();
+        return membership.state(nodeId) == NodeState.DOWN ? moves.activate(nodeId) : draft.done();
     }
 
     Decision maintenance(Maintenance command) {

@@ -1,6 +1,7 @@
 package io.raftlog.metadata;
 
 import io.raftlog.model.PartitionId;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -134,6 +135,68 @@ final class ReplicaMoves {
     void rebuild(PartitionId partition, int nodeId) {
         reassign(new Reassignment(partition, draft.replicas(partition), nodeId, nodeId, Reassignment.Phase.REMOVING)
                 .because(Reassignment.Reason.REBUILD));
+    }
+
+    /**
+     * Starts a rebuild in place of a queued move. An operator's move continues afterwards. The planner makes any other
+     * again.
+     */
+    void rebuildBefore(Reassignment queued, int nodeId) {
+        if (queued.reason() == Reassignment.Reason.REQUESTED) {
+            reassign(
+                    new Reassignment(queued.partition(), queued.target(), nodeId, nodeId, Reassignment.Phase.REMOVING));
+        } else {
+            rebuild(queued.partition(), nodeId);
+        }
+    }
+
+    /** Gives a node a state in which it receives no replicas, and ends the copies to it. */
+    Decision deactivate(int nodeId, NodeState state) {
+        Collection<Reassignment> inProgress = draft.membership().reassignments().values();
+        draft.change(it -> it.setState(nodeId, state));
+        for (Reassignment step : inProgress) {
+            if (step.incoming() != nodeId || step.phase() == Reassignment.Phase.REVERTING) {
+                continue;
+            }
+            if (!step.isRebuild()) {
+                cancel(step);
+            } else if (state == NodeState.DOWN) {
+                abandonRebuild(step);
+            } else {
+                end(step.partition()); // The drain moves the replica to another node instead.
+            }
+        }
+        return settled();
+    }
+
+    /**
+     * Makes a node active again, and drops the queued moves that would empty it. Copies that have begun are completed,
+     * because cancelling one costs an election.
+     */
+    Decision activate(int nodeId) {
+        Collection<Reassignment> inProgress = draft.membership().reassignments().values();
+        draft.change(it -> it.setState(nodeId, NodeState.ACTIVE));
+        inProgress.stream()
+                .filter(move -> !move.isRebuild() && move.outgoing() == nodeId)
+                .filter(move -> move.phase() == Reassignment.Phase.QUEUED)
+                .forEach(this::cancel);
+        return settled();
+    }
+
+    /**
+     * Gives up a rebuild on a node that is down. The replica must first have left its Raft group. It is then dropped from
+     * the partition, which the planner replenishes. If it stayed listed, a node that returns would not rebuild it.
+     */
+    void abandonRebuild(Reassignment step) {
+        PartitionId partition = step.partition();
+        List<Integer> others = without(draft.replicas(partition), List.of(step.incoming()));
+        if (step.phase() == Reassignment.Phase.ADDING) {
+            reassign(step.in(Reassignment.Phase.REMOVING));
+        } else if (step.phase() != Reassignment.Phase.REMOVING && !others.isEmpty()) {
+            end(partition);
+            draft.setReplicas(partition, others);
+            draft.change(it -> it.leave(partition, step.incoming()));
+        }
     }
 
     /** Stores the partition's reassignment: a new one, or the current one with a changed phase. */

@@ -28,7 +28,7 @@ public final class CopySchedule {
     /** @param live how many replicas respond if some are missing, and otherwise {@link Integer#MAX_VALUE} */
     private record Copy(Reassignment step, int source, long bytes, int live) {}
 
-    private static final Comparator<Copy> MOST_URGENT_FIRST = Comparator.comparingInt(Copy::live)
+    private static final Comparator<Copy> BY_PRIORITY = Comparator.comparingInt(Copy::live)
             .thenComparing(copy -> copy.step().reason() == Reassignment.Reason.BALANCE);
 
     private final MetadataImage image;
@@ -43,7 +43,7 @@ public final class CopySchedule {
         this.inputs = inputs;
     }
 
-    /** Returns the queued reassignments to start, the most urgent first. */
+    /** Returns the queued reassignments to start, in order of priority. */
     public static List<Reassignment> startable(MetadataImage image, PlanInputs inputs) {
         return new CopySchedule(image, inputs).choose();
     }
@@ -57,7 +57,7 @@ public final class CopySchedule {
                 count(copy(step));
             }
         }
-        queued.sort(MOST_URGENT_FIRST);
+        queued.sort(BY_PRIORITY);
         List<Reassignment> started = new ArrayList<>();
         for (Copy copy : queued) {
             if (receiving.getOrDefault(copy.step().incoming(), 0L) < MAX_RECEIVING_BYTES
@@ -70,17 +70,12 @@ public final class CopySchedule {
         return started;
     }
 
-    /** A copy is never held back if its Raft group has already lost the member that the copy replaces. */
     private boolean isHeld(Reassignment step) {
-        return switch (step.reason()) {
-            case REBUILD, REPLENISH -> false;
-            case REQUESTED, DRAIN -> image.membership().movesPaused();
-            case BALANCE -> image.membership().movesPaused() || inputs.networkFault();
-            // An operator who removes the node meanwhile has asked for the move.
-            case NODE_DOWN ->
-                image.membership().movesPaused()
-                        || (inputs.networkFault() && image.membership().state(step.outgoing()) == NodeState.DOWN);
-        };
+        // An operator who removes a down node meanwhile has asked for the move.
+        boolean automatic = step.reason() == Reassignment.Reason.BALANCE
+                || (step.reason() == Reassignment.Reason.NODE_DOWN
+                        && image.membership().state(step.outgoing()) == NodeState.DOWN);
+        return image.membership().isPaused(step) || (inputs.networkFault() && automatic);
     }
 
     private boolean mayStart(Reassignment step) {

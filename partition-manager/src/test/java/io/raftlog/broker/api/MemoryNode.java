@@ -166,6 +166,14 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     }
 
     /** Creates all handlers. {@code groups} is the coordinator of a node that does not lead the metadata group. */
+    MembershipHandler membership() {
+        return new MembershipHandler(
+                metadata,
+                new NodeLevels(node -> 1),
+                image -> CompletableFuture.completedFuture(PlanInputs.NONE),
+                InstantSource.system());
+    }
+
     public Handlers handlers(HostedGroups groups) {
         InstantSource clock = InstantSource.system();
         var listOffsets = new ListOffsetsHandler(routing, Duration.ofSeconds(30), Runnable::run, () -> 0);
@@ -213,11 +221,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         GROUP_SETTINGS,
                         configCapacity),
                 new CompactionHandler(metadata, id -> Optional.empty(), () -> {}, clock),
-                new MembershipHandler(
-                        metadata,
-                        new NodeLevels(node -> 1),
-                        image -> CompletableFuture.completedFuture(PlanInputs.NONE),
-                        clock),
+                membership(),
                 new RecoveryHandler(
                         "test",
                         (lost, apply) ->

@@ -297,9 +297,10 @@ public final class ReplicaReconciler {
         // serve all its other replicas.
         failing.remove(quarantined);
         // Postpone the rebuild while the partition is being reassigned to another node. That reassignment may remove
-        // this replica anyway.
+        // this replica anyway. A paused one does not.
         boolean due = image.membership()
                 .reassignment(quarantined)
+                .filter(step -> !image.membership().isPaused(step))
                 .map(step -> step.incoming() == nodeId)
                 .orElseGet(() -> members(quarantined, image).size() > 1);
         if (due) {

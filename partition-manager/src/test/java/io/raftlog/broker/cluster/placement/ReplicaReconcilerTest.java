@@ -318,6 +318,22 @@ class ReplicaReconcilerTest {
     }
 
     @Test
+    void aQuarantinedReplicaWaitsForAMoveOfItsPartitionUnlessThatIsPaused() {
+        PartitionId broken = metadata.create("orders", 1, 3).partitionId(0);
+        metadata.apply(Commands.pauseMoves(true));
+        metadata.apply(Commands.moveReplicas(List.of(Commands.move(broken, List.of(1, 2, 4)))));
+        groups.quarantined.put(broken.asUuid(), "its log is short");
+        reconciler.reconcile(metadata.image());
+        assertThat(reports).containsOnly(Commands.rebuildReplica(broken, 1));
+        reports.clear();
+
+        metadata.apply(Commands.pauseMoves(false));
+        reconciler.reconcile(metadata.image());
+
+        assertThat(reports).isEmpty();
+    }
+
+    @Test
     void aQuarantinedReplicaIsDeletedOnceItIsOutOfItsGroupAndThenRebuilt() {
         RegisteredTopic orders = metadata.create("orders", 1, 3);
         PartitionId broken = orders.partitionId(0);

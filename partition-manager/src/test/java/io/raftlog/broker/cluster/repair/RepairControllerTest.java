@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RepairControllerTest {
     private static final Duration ALMOST = DOWN_AFTER.minus(TICK);
@@ -169,6 +171,32 @@ class RepairControllerTest {
 
         assertThat(cluster.image().replicas(partition)).hasSize(3).doesNotContain(node);
         assertThat(cluster.image().membership().hasLeft(partition, node)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPausedMoveWaitsForTheRebuildOfADamagedReplicaAndContinuesAfterThePause(boolean drain) {
+        var partition = cluster.image().partition("t1", 0).orElseThrow();
+        List<Integer> replicas = cluster.image().replicas(partition);
+        int spare = cluster.image().nodes().keySet().stream()
+                .filter(node -> !replicas.contains(node))
+                .findFirst()
+                .orElseThrow();
+        cluster.accept(Commands.pauseMoves(true));
+        cluster.accept(
+                drain
+                        ? Commands.drainNode(replicas.get(0))
+                        : Commands.moveReplicas(
+                                List.of(Commands.move(partition, List.of(spare, replicas.get(1), replicas.get(2))))));
+        cluster.run(SimulatedCluster.TICK);
+
+        cluster.accept(Commands.rebuildReplica(partition, replicas.get(0)));
+        cluster.run(HOUR);
+
+        assertThat(cluster.copies).isOne();
+        assertThat(cluster.image().replicas(partition)).isEqualTo(replicas);
+        cluster.accept(Commands.pauseMoves(false));
+        cluster.runUntil(() -> !cluster.image().replicas(partition).contains(replicas.get(0)));
     }
 
     @Test

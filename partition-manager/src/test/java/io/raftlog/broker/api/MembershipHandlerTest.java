@@ -1,0 +1,41 @@
+package io.raftlog.broker.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.NodeState;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.v1.ChangeNodeRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class MembershipHandlerTest {
+    private final MemoryNode node = new MemoryNode();
+
+    /** @param steps how many steps of the rebuild are done; -1 for an intact replica */
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 0, 1, 2})
+    void aNodeCannotLeaveIfNoOtherCanTakeItsReplicaEvenWhileItIsRebuilt(int steps) {
+        var id = new PartitionId(PartitionId.toTopicId(new UUID(1, 0)), 0);
+        node.apply(Commands.createTopic(id.topicId(), "orders", 1, 3, Map.of(), 0, List.of()));
+        if (steps >= 0) {
+            node.apply(Commands.rebuildReplica(id, 2));
+        }
+        for (int i = 0; i < steps; i++) {
+            node.apply(Commands.stepDone(
+                    node.images.latest().membership().reassignment(id).orElseThrow()));
+        }
+
+        var removed = node.membership()
+                .changeNode(ChangeNodeRequest.newBuilder()
+                        .setNodeId(2)
+                        .setChange(ChangeNodeRequest.Change.REMOVE_WITH_REPLICAS)
+                        .build());
+
+        assertThat(MemoryNode.refusal(removed).message()).contains("no other node", "orders/0");
+        assertThat(node.images.latest().membership().state(2)).isEqualTo(NodeState.ACTIVE);
+    }
+}
