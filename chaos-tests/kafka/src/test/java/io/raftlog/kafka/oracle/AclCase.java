@@ -10,6 +10,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -19,12 +20,17 @@ import org.apache.kafka.common.resource.ResourceType;
  *
  * @param shows for a list, a name that it shows only with all the permissions; null for a request that is refused
  *     without them
+ * @param error the error that the request always gets, or {@code NONE} if it is to succeed; null if that depends on
+ *     more than the permissions
+ * @param connection returns the connection for one request
  */
 record AclCase(
         String name,
         List<Need> needs,
         Function<SecuredBroker, ApiMessage> request,
         String shows,
+        Errors error,
+        Function<SecuredBroker, Connection> connection,
         int firstVersion,
         int lastVersion) {
     /** An operation on a resource. */
@@ -42,19 +48,28 @@ record AclCase(
     }
 
     static AclCase sending(Function<SecuredBroker, ApiMessage> request, Need... needs) {
-        return new AclCase("", List.of(needs), request, null, 0, Short.MAX_VALUE);
+        return new AclCase("", List.of(needs), request, null, null, broker -> broker.user, 0, Short.MAX_VALUE);
     }
 
     AclCase named(String variant) {
-        return new AclCase(variant, needs, request, shows, firstVersion, lastVersion);
+        return new AclCase(variant, needs, request, shows, error, connection, firstVersion, lastVersion);
     }
 
     AclCase shows(String resource) {
-        return new AclCase(name + " showing " + resource, needs, request, resource, firstVersion, lastVersion);
+        return new AclCase(
+                name + " showing " + resource, needs, request, resource, error, connection, firstVersion, lastVersion);
+    }
+
+    AclCase gets(Errors always) {
+        return new AclCase(name, needs, request, shows, always, connection, firstVersion, lastVersion);
+    }
+
+    AclCase on(Function<SecuredBroker, Connection> other) {
+        return new AclCase(name, needs, request, shows, error, other, firstVersion, lastVersion);
     }
 
     AclCase versions(int first, int last) {
-        return new AclCase(name, needs, request, shows, first, last);
+        return new AclCase(name, needs, request, shows, error, connection, first, last);
     }
 
     AclCase from(int first) {

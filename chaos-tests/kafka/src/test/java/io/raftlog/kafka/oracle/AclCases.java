@@ -8,9 +8,11 @@ import static io.raftlog.kafka.oracle.SecuredBroker.OPEN_TRANSACTION;
 import static io.raftlog.kafka.oracle.SecuredBroker.OTHER_GROUP;
 import static io.raftlog.kafka.oracle.SecuredBroker.OTHER_TOPIC;
 import static io.raftlog.kafka.oracle.SecuredBroker.OTHER_TRANSACTION;
+import static io.raftlog.kafka.oracle.SecuredBroker.PASSWORD;
 import static io.raftlog.kafka.oracle.SecuredBroker.STREAMS_GROUP;
 import static io.raftlog.kafka.oracle.SecuredBroker.TOPIC;
 import static io.raftlog.kafka.oracle.SecuredBroker.TRANSACTION;
+import static io.raftlog.kafka.oracle.SecuredBroker.VISITOR;
 import static io.raftlog.kafka.oracle.ValidRequests.addPartitions;
 import static io.raftlog.kafka.oracle.ValidRequests.allOffsets;
 import static io.raftlog.kafka.oracle.ValidRequests.alterQuota;
@@ -23,10 +25,12 @@ import static io.raftlog.kafka.oracle.ValidRequests.deleteById;
 import static io.raftlog.kafka.oracle.ValidRequests.describeAcls;
 import static io.raftlog.kafka.oracle.ValidRequests.describeTransactions;
 import static io.raftlog.kafka.oracle.ValidRequests.fetch;
+import static io.raftlog.kafka.oracle.ValidRequests.handshake;
 import static io.raftlog.kafka.oracle.ValidRequests.initProducer;
 import static io.raftlog.kafka.oracle.ValidRequests.join;
 import static io.raftlog.kafka.oracle.ValidRequests.listOffsets;
 import static io.raftlog.kafka.oracle.ValidRequests.metadata;
+import static io.raftlog.kafka.oracle.ValidRequests.plain;
 import static io.raftlog.kafka.oracle.ValidRequests.produce;
 import static io.raftlog.kafka.oracle.ValidRequests.record;
 import static io.raftlog.kafka.oracle.ValidRequests.streamsJoin;
@@ -40,10 +44,12 @@ import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
 import static org.apache.kafka.common.acl.AclOperation.IDEMPOTENT_WRITE;
 import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.kafka.oracle.AclCase.Need;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
@@ -51,6 +57,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddRaftVoterRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
@@ -59,31 +66,41 @@ import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.Re
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDir;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDirTopic;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.CreateDelegationTokenRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupStateRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeDelegationTokenRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData.UserName;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.InitializeShareGroupStateRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
@@ -101,7 +118,14 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
+import org.apache.kafka.common.message.ReadShareGroupStateRequestData;
+import org.apache.kafka.common.message.ReadShareGroupStateSummaryRequestData;
 import org.apache.kafka.common.message.RemoveRaftVoterRequestData;
+import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
@@ -109,11 +133,13 @@ import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommi
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData;
+import org.apache.kafka.common.message.WriteShareGroupStateRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
 import org.apache.kafka.common.resource.ResourceType;
@@ -129,19 +155,123 @@ final class AclCases {
 
     private AclCases() {}
 
-    /** Returns the cases of a request; none if it is served to everybody. Throws for a request that is not listed. */
+    /** Returns the cases of a request. Throws unless each of its versions has one, so that none goes uncompared. */
     static List<AclCase> all(ApiKeys api) {
+        List<AclCase> cases = logins(api);
+        assertThat(cases.stream().flatMap(test -> test.versionsOf(api).stream()))
+                .as("the versions of %s that have a case", api)
+                .containsAll(IntStream.rangeClosed(api.oldestVersion(), api.latestVersion(false))
+                        .boxed()
+                        .toList());
+        return cases;
+    }
+
+    private static List<AclCase> logins(ApiKeys api) {
         return switch (api) {
-            // These are needed to log in, or always fail.
-            case API_VERSIONS,
-                    SASL_HANDSHAKE,
-                    SASL_AUTHENTICATE,
-                    CREATE_DELEGATION_TOKEN,
-                    RENEW_DELEGATION_TOKEN,
-                    EXPIRE_DELEGATION_TOKEN,
-                    DESCRIBE_DELEGATION_TOKEN -> List.of();
-            default -> api.name.contains("Share") ? List.of() : records(api);
+            case API_VERSIONS -> {
+                AclCase versions = sending(b -> new ApiVersionsRequestData()
+                                .setClientSoftwareName("oracle")
+                                .setClientSoftwareVersion("1"))
+                        .gets(Errors.NONE);
+                yield List.of(versions, versions.named("before the login").on(SecuredBroker::stranger));
+            }
+            case SASL_HANDSHAKE ->
+                List.of(
+                        sending(b -> handshake("PLAIN"))
+                                .on(SecuredBroker::stranger)
+                                .gets(Errors.NONE),
+                        sending(b -> handshake("GSSAPI"))
+                                .named("with a mechanism that is not offered")
+                                .on(SecuredBroker::stranger)
+                                .gets(Errors.UNSUPPORTED_SASL_MECHANISM));
+            case SASL_AUTHENTICATE ->
+                List.of(
+                        login(VISITOR, PASSWORD).gets(Errors.NONE),
+                        login(VISITOR, "wrong").gets(Errors.SASL_AUTHENTICATION_FAILED),
+                        login("nobody", PASSWORD).gets(Errors.SASL_AUTHENTICATION_FAILED),
+                        sending(b -> plain(VISITOR, PASSWORD))
+                                .named("after the login")
+                                .gets(Errors.ILLEGAL_SASL_STATE));
+            default -> absentFeatures(api);
         };
+    }
+
+    private static AclCase login(String user, String password) {
+        return sending(b -> plain(user, password))
+                .named("as " + user + ":" + password)
+                .on(b -> {
+                    Connection connection = b.stranger();
+                    connection.send(handshake("PLAIN"), 1);
+                    return connection;
+                });
+    }
+
+    /** These features are disabled in the Kafka of the comparison. */
+    private static List<AclCase> absentFeatures(ApiKeys api) {
+        return switch (api) {
+            case CREATE_DELEGATION_TOKEN -> ofTokens(b -> new CreateDelegationTokenRequestData());
+            case RENEW_DELEGATION_TOKEN -> ofTokens(b -> new RenewDelegationTokenRequestData());
+            case EXPIRE_DELEGATION_TOKEN -> ofTokens(b -> new ExpireDelegationTokenRequestData());
+            case DESCRIBE_DELEGATION_TOKEN -> ofTokens(b -> new DescribeDelegationTokenRequestData().setOwners(null));
+            case SHARE_GROUP_HEARTBEAT ->
+                ofShareGroups(b -> new ShareGroupHeartbeatRequestData()
+                        .setGroupId(GROUP)
+                        .setMemberId("member")
+                        .setSubscribedTopicNames(List.of(TOPIC)));
+            case SHARE_GROUP_DESCRIBE -> ofShareGroups(b -> new ShareGroupDescribeRequestData().setGroupIds(GROUPS));
+            case SHARE_FETCH -> ofShareGroups(b -> new ShareFetchRequestData().setGroupId(GROUP));
+            case SHARE_ACKNOWLEDGE -> ofShareGroups(b -> new ShareAcknowledgeRequestData().setGroupId(GROUP));
+            case DESCRIBE_SHARE_GROUP_OFFSETS ->
+                ofShareGroups(b -> new DescribeShareGroupOffsetsRequestData()
+                        .setGroups(List.of(new DescribeShareGroupOffsetsRequestGroup().setGroupId(GROUP))));
+            case ALTER_SHARE_GROUP_OFFSETS ->
+                ofShareGroups(b -> new AlterShareGroupOffsetsRequestData().setGroupId(GROUP));
+            case DELETE_SHARE_GROUP_OFFSETS ->
+                ofShareGroups(b -> new DeleteShareGroupOffsetsRequestData().setGroupId(GROUP));
+            case INITIALIZE_SHARE_GROUP_STATE ->
+                ofBrokers(b -> new InitializeShareGroupStateRequestData()
+                        .setGroupId(GROUP)
+                        .setTopics(List.of(new InitializeShareGroupStateRequestData.InitializeStateData()
+                                .setTopicId(b.id(TOPIC))
+                                .setPartitions(List.of(new InitializeShareGroupStateRequestData.PartitionData())))));
+            case READ_SHARE_GROUP_STATE ->
+                ofBrokers(b -> new ReadShareGroupStateRequestData()
+                        .setGroupId(GROUP)
+                        .setTopics(List.of(new ReadShareGroupStateRequestData.ReadStateData()
+                                .setTopicId(b.id(TOPIC))
+                                .setPartitions(List.of(new ReadShareGroupStateRequestData.PartitionData())))));
+            case WRITE_SHARE_GROUP_STATE ->
+                ofBrokers(b -> new WriteShareGroupStateRequestData()
+                        .setGroupId(GROUP)
+                        .setTopics(List.of(new WriteShareGroupStateRequestData.WriteStateData()
+                                .setTopicId(b.id(TOPIC))
+                                .setPartitions(List.of(new WriteShareGroupStateRequestData.PartitionData())))));
+            case DELETE_SHARE_GROUP_STATE ->
+                ofBrokers(b -> new DeleteShareGroupStateRequestData()
+                        .setGroupId(GROUP)
+                        .setTopics(List.of(new DeleteShareGroupStateRequestData.DeleteStateData()
+                                .setTopicId(b.id(TOPIC))
+                                .setPartitions(List.of(new DeleteShareGroupStateRequestData.PartitionData())))));
+            case READ_SHARE_GROUP_STATE_SUMMARY ->
+                ofBrokers(b -> new ReadShareGroupStateSummaryRequestData()
+                        .setGroupId(GROUP)
+                        .setTopics(List.of(new ReadShareGroupStateSummaryRequestData.ReadStateSummaryData()
+                                .setTopicId(b.id(TOPIC))
+                                .setPartitions(List.of(new ReadShareGroupStateSummaryRequestData.PartitionData())))));
+            default -> records(api);
+        };
+    }
+
+    private static List<AclCase> ofTokens(Function<SecuredBroker, ApiMessage> request) {
+        return List.of(sending(request).gets(Errors.DELEGATION_TOKEN_AUTH_DISABLED));
+    }
+
+    private static List<AclCase> ofShareGroups(Function<SecuredBroker, ApiMessage> request) {
+        return List.of(sending(request).gets(Errors.UNSUPPORTED_VERSION));
+    }
+
+    private static List<AclCase> ofBrokers(Function<SecuredBroker, ApiMessage> request) {
+        return List.of(sending(request).gets(Errors.CLUSTER_AUTHORIZATION_FAILED));
     }
 
     private static List<AclCase> records(ApiKeys api) {
@@ -438,10 +568,20 @@ final class AclCases {
                         sending(b -> initProducer(null), cluster(IDEMPOTENT_WRITE))
                                 .named("without an id"),
                         sending(b -> initProducer(null), topic(WRITE)).named("with Write on any topic"));
-            // Later versions are sent only between Kafka's brokers, and are always refused.
             case ADD_PARTITIONS_TO_TXN ->
-                List.of(sending(b -> addPartitions(b, TOPIC, OTHER_TOPIC), write, topic(WRITE))
-                        .versions(0, 3));
+                List.of(
+                        sending(b -> addPartitions(b, TOPIC, OTHER_TOPIC), write, topic(WRITE))
+                                .versions(0, 3),
+                        sending(b -> {
+                                    var request = new AddPartitionsToTxnRequestData();
+                                    request.transactions()
+                                            .add(new AddPartitionsToTxnRequestData.AddPartitionsToTxnTransaction()
+                                                    .setTransactionalId(OPEN_TRANSACTION));
+                                    return request;
+                                })
+                                .named("as between Kafka's brokers")
+                                .gets(Errors.CLUSTER_AUTHORIZATION_FAILED)
+                                .from(4));
             case ADD_OFFSETS_TO_TXN ->
                 List.of(sending(
                         b -> new AddOffsetsToTxnRequestData()

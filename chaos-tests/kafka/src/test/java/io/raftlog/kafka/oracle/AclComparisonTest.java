@@ -108,6 +108,17 @@ class AclComparisonTest {
         List<Outcome> expected = kafka.run(api, test, granted);
         List<Outcome> actual = raftlog.run(api, test, granted);
         for (int i = 0; i < expected.size(); i++) {
+            if (test.error() != null) {
+                // No known difference excuses another error than the one that the case states.
+                Stream.of(expected.get(i), actual.get(i))
+                        .filter(outcome -> outcome.firstError() != test.error())
+                        .forEach(outcome -> differences.add("%s: %s on %s, not %s\n"
+                                .formatted(
+                                        outcome.label(),
+                                        outcome.firstError(),
+                                        expected.contains(outcome) ? "Kafka" : "raftlog",
+                                        test.error())));
+            }
             compare(
                     expected.get(i),
                     actual.get(i),

@@ -10,13 +10,16 @@ import static io.raftlog.kafka.oracle.SecuredBroker.TOPIC;
 import static io.raftlog.kafka.oracle.ValidRequests.addPartitions;
 import static io.raftlog.kafka.oracle.ValidRequests.commit;
 import static io.raftlog.kafka.oracle.ValidRequests.consumerJoin;
+import static io.raftlog.kafka.oracle.ValidRequests.createAcls;
 import static io.raftlog.kafka.oracle.ValidRequests.createTopics;
 import static io.raftlog.kafka.oracle.ValidRequests.fetch;
 import static io.raftlog.kafka.oracle.ValidRequests.initProducer;
+import static io.raftlog.kafka.oracle.ValidRequests.join;
 import static io.raftlog.kafka.oracle.ValidRequests.listOffsets;
 import static io.raftlog.kafka.oracle.ValidRequests.produce;
 import static io.raftlog.kafka.oracle.ValidRequests.record;
 import static io.raftlog.kafka.oracle.ValidRequests.streamsJoin;
+import static io.raftlog.kafka.oracle.ValidRequests.sync;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
 import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
@@ -25,15 +28,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.kafka.oracle.AclCase.Need;
 import io.raftlog.kafka.oracle.SecuredBroker.Outcome;
 import io.raftlog.tier.Slow;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
@@ -41,6 +57,8 @@ import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
@@ -51,6 +69,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.utils.Utils;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -135,7 +155,11 @@ class PermissionsTest {
         for (ApiKeys api : broker.served()) {
             for (AclCase test : AclCases.all(api)) {
                 for (Outcome outcome : broker.run(api, test, test.needs())) {
-                    if (test.shows() == null) {
+                    if (test.error() != null) {
+                        softly.assertThat(outcome.firstError())
+                                .as(outcome.label())
+                                .isEqualTo(test.error());
+                    } else if (test.shows() == null) {
                         softly.assertThat(SecuredBroker.errors(outcome.tree()))
                                 .as(outcome.label())
                                 .doesNotContainAnyElementsOf(DENIED.values())
@@ -229,6 +253,74 @@ class PermissionsTest {
         });
 
         assertThat(assigned).containsExactly(broker.id(OTHER_TOPIC));
+    }
+
+    /** In a consumer group the coordinator assigns, also to a classic member. */
+    @Test
+    void aClassicConsumerIsAssignedAHiddenTopicOnlyOnceItMayDescribeIt() {
+        String group = "mixed";
+        broker.require(consumerJoin(group).setSubscribedTopicNames(List.of("growing")), 1);
+        broker.grant(group(READ, group), topic(READ, OTHER_TOPIC));
+        Map<String, Object> settings = new HashMap<>(broker.clientSettings);
+        settings.putAll(Map.of("group.id", group, "group.protocol", "classic", "heartbeat.interval.ms", 100));
+        var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        try {
+            consumer.subscribe(List.of(TOPIC, "guessed", OTHER_TOPIC));
+            Set<String> denied = new HashSet<>();
+            Supplier<List<String>> assigned = () -> {
+                try {
+                    consumer.poll(Duration.ofMillis(50));
+                } catch (TopicAuthorizationException e) {
+                    denied.addAll(e.unauthorizedTopics());
+                }
+                return consumer.assignment().stream().map(TopicPartition::topic).toList();
+            };
+
+            Broker.await("an assignment", () -> !assigned.get().isEmpty());
+            assertThat(assigned.get()).containsExactly(OTHER_TOPIC);
+            assertThat(denied).containsExactlyInAnyOrder(TOPIC, "guessed");
+
+            broker.require(createAcls(List.of(topic(READ).allow(SecuredBroker.USER))), 3);
+            Broker.await("the granted topic", () -> assigned.get().contains(TOPIC));
+        } finally {
+            // Closing throws if a denial of Metadata is pending.
+            Utils.closeQuietly(consumer, "consumer");
+        }
+    }
+
+    /** A leader with more permissions would assign the topic, and so would the coordinator after an upgrade. */
+    @Test
+    void aClassicGroupGetsOnlyTheVisibleTopicsOfASubscription() {
+        broker.grant(group(READ, "guessing"), topic(DESCRIBE, OTHER_TOPIC));
+        // The assignor's data makes the request large enough for a bulk thread.
+        Function<List<String>, byte[]> subscription = topics -> Utils.toArray(ConsumerProtocol.serializeSubscription(
+                new Subscription(topics, ByteBuffer.wrap(new byte[100_000]), List.of(), 3, Optional.of("rack"))));
+        JoinGroupRequestData request = join("guessing");
+        request.protocols().find("range").setMetadata(subscription.apply(List.of(TOPIC, OTHER_TOPIC, "guessed")));
+
+        assertThat(broker.user.<JoinGroupResponseData>send(request, 3).members())
+                .singleElement()
+                .extracting(member -> member.metadata())
+                .isEqualTo(subscription.apply(List.of(OTHER_TOPIC)));
+    }
+
+    /** An upgrade of the group, and its lag, would tell which of the assigned partitions exist. */
+    @Test
+    void aClassicLeaderCannotAssignAHiddenTopicWhetherItExistsOrNot() {
+        broker.grant(group(READ, "leading"), topic(DESCRIBE, OTHER_TOPIC));
+        JoinGroupResponseData joined = broker.user.send(join("leading", OTHER_TOPIC), 3);
+        joined.setProtocolType("consumer");
+        var visible = new TopicPartition(OTHER_TOPIC, 0);
+
+        for (int version : List.of(3, 5)) {
+            for (String hidden : List.of(TOPIC, "guessed")) {
+                assertThat(errors(sync("leading", joined, visible, new TopicPartition(hidden, 0)), version))
+                        .containsExactly(Errors.TOPIC_AUTHORIZATION_FAILED);
+            }
+        }
+        assertThat(errors(sync("leading", joined, new TopicPartition(TOPIC, 0)).setProtocolType("connect"), 5))
+                .containsExactly(Errors.INCONSISTENT_GROUP_PROTOCOL);
+        assertThat(errors(sync("leading", joined, visible), 5)).isEmpty();
     }
 
     @Test

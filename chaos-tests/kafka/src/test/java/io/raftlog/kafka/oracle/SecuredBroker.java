@@ -9,12 +9,16 @@ import static io.raftlog.kafka.oracle.ValidRequests.createTopics;
 import static io.raftlog.kafka.oracle.ValidRequests.deleteAcls;
 import static io.raftlog.kafka.oracle.ValidRequests.describeAcls;
 import static io.raftlog.kafka.oracle.ValidRequests.describeTransactions;
+import static io.raftlog.kafka.oracle.ValidRequests.handshake;
 import static io.raftlog.kafka.oracle.ValidRequests.initProducer;
 import static io.raftlog.kafka.oracle.ValidRequests.join;
 import static io.raftlog.kafka.oracle.ValidRequests.listOffsets;
+import static io.raftlog.kafka.oracle.ValidRequests.plain;
 import static io.raftlog.kafka.oracle.ValidRequests.produce;
 import static io.raftlog.kafka.oracle.ValidRequests.record;
 import static io.raftlog.kafka.oracle.ValidRequests.streamsJoin;
+import static io.raftlog.kafka.oracle.ValidRequests.sync;
+import static io.raftlog.kafka.oracle.ValidRequests.upsertion;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.kafka.KafkaBroker;
@@ -23,7 +27,9 @@ import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -41,8 +47,7 @@ import javax.net.SocketFactory;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
-import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
-import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
@@ -51,6 +56,7 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
@@ -62,10 +68,8 @@ import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
-import org.apache.kafka.common.message.SaslAuthenticateRequestData;
-import org.apache.kafka.common.message.SaslHandshakeRequestData;
-import org.apache.kafka.common.message.SyncGroupRequestData;
-import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssignment;
+import org.apache.kafka.common.message.UpdateFeaturesRequestData;
+import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -73,7 +77,8 @@ import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.common.security.scram.internals.ScramFormatter;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
 /**
  * A broker that enforces ACLs, with some topics, groups and transactions. A superuser makes them and sets the ACLs of
@@ -83,6 +88,10 @@ import org.apache.kafka.common.utils.Utils;
  */
 final class SecuredBroker implements AutoCloseable {
     static final String USER = "alice";
+    /** A user who logs in with {@link #PASSWORD}, and has no permissions. */
+    static final String VISITOR = "visitor";
+
+    static final String PASSWORD = "secret";
     static final String TOPIC = "payroll";
     /** A group that has an offset in {@link #TOPIC}, and no members. */
     static final String GROUP = "billing";
@@ -114,6 +123,10 @@ final class SecuredBroker implements AutoCloseable {
             return Messages.tree(call.get(), call.header.apiVersion());
         }
 
+        Errors firstError() {
+            return errors(tree()).findFirst().orElse(Errors.NONE);
+        }
+
         /** The response as text and as bytes, to search for a name wherever it is. */
         String content() {
             assertThat(call.failure()).as(label).isNull();
@@ -127,12 +140,18 @@ final class SecuredBroker implements AutoCloseable {
 
     final Broker admin;
     final Connection user;
+    /** The settings with which Kafka's Java clients connect to raftlog as {@link #USER}. */
+    final Map<String, Object> clientSettings;
+
+    private final Connection stranger;
     private final Map<String, Uuid> ids = new HashMap<>();
     private long producerId;
 
-    private SecuredBroker(Broker admin, Connection user) {
+    private SecuredBroker(Broker admin, Connection user, Connection stranger, Map<String, Object> clientSettings) {
         this.admin = admin;
         this.user = user;
+        this.stranger = stranger;
+        this.clientSettings = clientSettings;
     }
 
     static SecuredBroker kafka(Path directory) throws IOException {
@@ -145,12 +164,28 @@ final class SecuredBroker implements AutoCloseable {
         settings.put("sasl.enabled.mechanisms", "PLAIN");
         settings.put(
                 "listener.name.sasl_plaintext.plain.sasl.jaas.config",
-                "org.apache.kafka.common.security.plain.PlainLoginModule required user_" + USER + "=secret;");
+                "org.apache.kafka.common.security.plain.PlainLoginModule required user_%s=%s user_%s=%s;"
+                        .formatted(USER, PASSWORD, VISITOR, PASSWORD));
         var kafka = new KafkaBroker(directory, settings);
-        return new SecuredBroker(Broker.kafka(kafka), new Connection(kafka.saslAddress(), call -> {})).prepare(user -> {
-            user.send(new SaslHandshakeRequestData().setMechanism("PLAIN"), 1);
-            user.send(new SaslAuthenticateRequestData().setAuthBytes(Batches.bytes("\0" + USER + "\0secret")), 2);
-        });
+        return new SecuredBroker(
+                        Broker.kafka(kafka),
+                        new Connection(kafka.saslAddress(), call -> {}),
+                        new Connection(kafka.saslAddress(), call -> {}),
+                        Map.of())
+                .prepare(broker -> {
+                    broker.disableShareGroups();
+                    broker.user.send(handshake("PLAIN"), 1);
+                    broker.user.send(plain(USER, PASSWORD), 2);
+                });
+    }
+
+    private void disableShareGroups() {
+        var request = new UpdateFeaturesRequestData().setTimeoutMs((int) Connection.TIMEOUT.toMillis());
+        request.featureUpdates()
+                .add(new FeatureUpdateKey()
+                        .setFeature("share.version")
+                        .setUpgradeType(FeatureUpdate.UpgradeType.SAFE_DOWNGRADE.code()));
+        require(request, 1);
     }
 
     static SecuredBroker raftlog(Path directory) throws IOException, GeneralSecurityException {
@@ -159,19 +194,54 @@ final class SecuredBroker implements AutoCloseable {
         cluster.configure(1, Map.of("security.superusers", "root"));
         ClusterAuthority authority = cluster.keys().orElseThrow().authority();
         Broker admin = Broker.raftlog(cluster, sockets(authority, "root"));
-        return new SecuredBroker(admin, new Connection(admin.address, sockets(authority, USER), call -> {}))
-                .prepare(user -> {});
+        Path keys = directory.resolve("user.jks");
+        try (OutputStream out = Files.newOutputStream(keys)) {
+            keyStore(authority, USER).store(out, PASSWORD.toCharArray());
+        }
+        var password = upsertion(VISITOR);
+        password.setSaltedPassword(new ScramFormatter(ScramMechanism.SCRAM_SHA_256)
+                .saltedPassword(PASSWORD, password.salt(), password.iterations()));
+        return new SecuredBroker(
+                        admin,
+                        new Connection(admin.address, sockets(authority, USER), call -> {}),
+                        new Connection(admin.address, sockets(authority, null), call -> {}),
+                        Map.of(
+                                "bootstrap.servers",
+                                admin.address,
+                                "security.protocol",
+                                "SSL",
+                                "ssl.truststore.location",
+                                keys.toString(),
+                                "ssl.keystore.location",
+                                keys.toString(),
+                                "ssl.keystore.password",
+                                PASSWORD))
+                .prepare(broker ->
+                        broker.require(new AlterUserScramCredentialsRequestData().setUpsertions(List.of(password)), 0));
+    }
+
+    /** @param user null for a store that has only the CA */
+    private static KeyStore keyStore(ClusterAuthority authority, String user)
+            throws IOException, GeneralSecurityException {
+        KeyStore store = KeyStore.getInstance("JKS");
+        store.load(null, null);
+        store.setCertificateEntry("ca", authority.certificates().get(0));
+        if (user != null) {
+            CertifiedKey identity = authority.issueUser(user, Duration.ofDays(1), Instant.now());
+            store.setKeyEntry(
+                    "user",
+                    identity.key(),
+                    PASSWORD.toCharArray(),
+                    identity.chain().toArray(Certificate[]::new));
+        }
+        return store;
     }
 
     private static SocketFactory sockets(ClusterAuthority authority, String user)
             throws IOException, GeneralSecurityException {
-        CertifiedKey identity = authority.issueUser(user, Duration.ofDays(1), Instant.now());
-        KeyStore store = KeyStore.getInstance("JKS");
-        store.load(null, null);
-        store.setCertificateEntry("ca", authority.certificates().get(0));
-        store.setKeyEntry("user", identity.key(), new char[0], identity.chain().toArray(Certificate[]::new));
+        KeyStore store = keyStore(authority, user);
         var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keys.init(store, new char[0]);
+        keys.init(store, PASSWORD.toCharArray());
         var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(store);
         SSLContext context = SSLContext.getInstance("TLS");
@@ -179,11 +249,11 @@ final class SecuredBroker implements AutoCloseable {
         return context.getSocketFactory();
     }
 
-    private SecuredBroker prepare(Consumer<Connection> login) {
+    private SecuredBroker prepare(Consumer<SecuredBroker> finish) {
         try {
             admin.awaitReady();
             createResources();
-            login.accept(user);
+            finish.accept(this);
             return this;
         } catch (RuntimeException | AssertionError e) {
             close();
@@ -199,17 +269,7 @@ final class SecuredBroker implements AutoCloseable {
         require(commit(this, 0, TOPIC), 8);
 
         JoinGroupResponseData joined = admin.send(join(CLASSIC_GROUP), 3);
-        byte[] assignment = Utils.toArray(
-                ConsumerProtocol.serializeAssignment(new Assignment(List.of(new TopicPartition(TOPIC, 0)))));
-        require(
-                new SyncGroupRequestData()
-                        .setGroupId(CLASSIC_GROUP)
-                        .setMemberId(joined.memberId())
-                        .setGenerationId(joined.generationId())
-                        .setAssignments(List.of(new SyncGroupRequestAssignment()
-                                .setMemberId(joined.memberId())
-                                .setAssignment(assignment))),
-                3);
+        require(sync(CLASSIC_GROUP, joined, new TopicPartition(TOPIC, 0)), 3);
         var settings = new IncrementalAlterConfigsRequestData();
         var ofGroup = new IncrementalAlterConfigsRequestData.AlterConfigsResource()
                 .setResourceType(ConfigResource.Type.GROUP.id())
@@ -258,6 +318,12 @@ final class SecuredBroker implements AutoCloseable {
         return tree instanceof List<?> elements ? elements.stream().flatMap(SecuredBroker::structs) : Stream.empty();
     }
 
+    /** Returns a new connection, which has not logged in. It replaces the previous one. */
+    Connection stranger() {
+        stranger.close();
+        return stranger;
+    }
+
     Uuid id(String topic) {
         return ids.get(topic);
     }
@@ -302,7 +368,7 @@ final class SecuredBroker implements AutoCloseable {
         for (int version : test.versionsOf(api)) {
             outcomes.add(send(
                     "%s v%d %s with %s".formatted(api.name, version, test.name(), granted),
-                    user,
+                    test.connection().apply(this),
                     test.request().apply(this),
                     version));
         }
@@ -346,6 +412,7 @@ final class SecuredBroker implements AutoCloseable {
     @Override
     public void close() {
         user.close();
+        stranger.close();
         admin.close();
     }
 }

@@ -2,8 +2,10 @@ package io.raftlog.kafka.oracle;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -28,6 +30,7 @@ import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -40,9 +43,13 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Topology;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssignment;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.CreateAclsRequest;
@@ -120,7 +127,19 @@ final class ValidRequests {
                 .setTopics(List.of(new DeleteTopicState().setTopicId(broker.id(topic))));
     }
 
+    static SaslHandshakeRequestData handshake(String mechanism) {
+        return new SaslHandshakeRequestData().setMechanism(mechanism);
+    }
+
+    static SaslAuthenticateRequestData plain(String user, String password) {
+        return new SaslAuthenticateRequestData().setAuthBytes(Batches.bytes("\0" + user + "\0" + password));
+    }
+
     static JoinGroupRequestData join(String group) {
+        return join(group, SecuredBroker.TOPIC);
+    }
+
+    static JoinGroupRequestData join(String group, String... topics) {
         var request = new JoinGroupRequestData()
                 .setGroupId(group)
                 .setProtocolType("consumer")
@@ -129,9 +148,23 @@ final class ValidRequests {
         request.protocols()
                 .add(new JoinGroupRequestProtocol()
                         .setName("range")
-                        .setMetadata(Utils.toArray(ConsumerProtocol.serializeSubscription(
-                                new Subscription(List.of(SecuredBroker.TOPIC))))));
+                        .setMetadata(Utils.toArray(
+                                ConsumerProtocol.serializeSubscription(new Subscription(List.of(topics))))));
         return request;
+    }
+
+    /** The leader assigns the partitions to itself. */
+    static SyncGroupRequestData sync(String group, JoinGroupResponseData joined, TopicPartition... partitions) {
+        return new SyncGroupRequestData()
+                .setGroupId(group)
+                .setMemberId(joined.memberId())
+                .setGenerationId(joined.generationId())
+                .setProtocolType(joined.protocolType())
+                .setProtocolName(joined.protocolName())
+                .setAssignments(List.of(new SyncGroupRequestAssignment()
+                        .setMemberId(joined.memberId())
+                        .setAssignment(Utils.toArray(
+                                ConsumerProtocol.serializeAssignment(new Assignment(List.of(partitions)))))));
     }
 
     /** The heartbeat lacks only a subscription. */

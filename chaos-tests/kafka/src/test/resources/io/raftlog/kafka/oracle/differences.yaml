@@ -333,13 +333,18 @@
   raftlog: leaves out every topic and group that the user may not describe
   reason: a name can be a secret ([design](design/security.md#permissions-on-kafkas-port))
 
+- subject: topics that a classic consumer may not describe
+  kafka: accepts them in its subscription, and in the assignments of a group's leader
+  raftlog: leaves them out of the subscription, and returns `TOPIC_AUTHORIZATION_FAILED` to a leader that assigns one
+  reason: an assignment would tell whether a guessed topic exists ([design](design/security.md#permissions-on-kafkas-port))
+
 - subject: a batch without a transaction that has the producer id of a transactional producer, or a transactional id of the SDK
   kafka: needs only Write on the topic, or on the id
   raftlog: also needs Write on the transactional id that owns the producer id, or Read on the SDK member's group
   reason: otherwise one user could fence the producer of another
 
 - subject: ClusterAction on the cluster
-  kafka: allows replica fetches, `OffsetForLeaderEpoch` and `WriteTxnMarkers`
+  kafka: allows replica fetches, `OffsetForLeaderEpoch`, `WriteTxnMarkers` and the requests for the state of share groups
   raftlog: allows nothing
   reason: nodes are no users
 

@@ -1,11 +1,14 @@
 package io.raftlog.broker.listener.kafka;
 
+import io.raftlog.broker.group.hosted.KafkaGroups;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ExpireDelegationTokenResponseData;
 import org.apache.kafka.common.message.RenewDelegationTokenResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.CreateDelegationTokenResponse;
+import org.apache.kafka.common.requests.RequestContext;
 
 /** Responds to requests for features that raftlog lacks, like a Kafka broker on which they are disabled. */
 final class AbsentFeatures {
@@ -17,7 +20,10 @@ final class AbsentFeatures {
             ApiKeys.SHARE_ACKNOWLEDGE,
             ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
             ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
-            ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
+            ApiKeys.DELETE_SHARE_GROUP_OFFSETS);
+
+    /** In Kafka these need ClusterAction, also if share groups are disabled. No user has that here. */
+    static final List<ApiKeys> SHARE_GROUP_STATE = List.of(
             ApiKeys.INITIALIZE_SHARE_GROUP_STATE,
             ApiKeys.READ_SHARE_GROUP_STATE,
             ApiKeys.WRITE_SHARE_GROUP_STATE,
@@ -33,21 +39,24 @@ final class AbsentFeatures {
                 "this connection takes no login: it has begun without one, or the port has no users",
                 ApiKeys.SASL_HANDSHAKE,
                 ApiKeys.SASL_AUTHENTICATE);
-        apis.refuse(
-                Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,
-                "raftlog has no delegation tokens",
+        apis.serve(
                 ApiKeys.CREATE_DELEGATION_TOKEN,
-                ApiKeys.DESCRIBE_DELEGATION_TOKEN);
-        short noTokens = Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED.code();
+                (context, request) -> CompletableFuture.completedFuture(CreateDelegationTokenResponse.prepareResponse(
+                                request.version(), 0, noTokens(context), context.principal, context.principal)
+                        .data()));
+        apis.serve(
+                ApiKeys.DESCRIBE_DELEGATION_TOKEN,
+                (context, request) -> CompletableFuture.completedFuture(
+                        request.getErrorResponse(noTokens(context).exception()).data()));
         apis.serve(
                 ApiKeys.RENEW_DELEGATION_TOKEN,
                 (context, request) -> CompletableFuture.completedFuture(new RenewDelegationTokenResponseData()
-                        .setErrorCode(noTokens)
+                        .setErrorCode(noTokens(context).code())
                         .setExpiryTimestampMs(-1)));
         apis.serve(
                 ApiKeys.EXPIRE_DELEGATION_TOKEN,
                 (context, request) -> CompletableFuture.completedFuture(new ExpireDelegationTokenResponseData()
-                        .setErrorCode(noTokens)
+                        .setErrorCode(noTokens(context).code())
                         .setExpiryTimestampMs(-1)));
         // Advertise the share group APIs, although they always fail, because tools guess a cluster's version from its
         // API keys. Kafka also advertises them when share groups are disabled.
@@ -55,5 +64,16 @@ final class AbsentFeatures {
                 Errors.UNSUPPORTED_VERSION,
                 "this version of raftlog has no share groups",
                 SHARE_GROUPS.toArray(ApiKeys[]::new));
+        apis.refuse(
+                Errors.CLUSTER_AUTHORIZATION_FAILED,
+                "only Kafka's brokers send this request",
+                SHARE_GROUP_STATE.toArray(ApiKeys[]::new));
+    }
+
+    /** Kafka refuses a caller without a login before it looks whether tokens are enabled. */
+    private static Errors noTokens(RequestContext context) {
+        return KafkaGroups.callerOf(context).isAnonymous()
+                ? Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
+                : Errors.DELEGATION_TOKEN_AUTH_DISABLED;
     }
 }

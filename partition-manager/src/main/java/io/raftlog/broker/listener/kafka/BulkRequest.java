@@ -25,6 +25,9 @@ final class BulkRequest {
      */
     private static final int INLINE_ADMIN_ENTRIES = 64;
 
+    /** The size up to which {@link ClassicTopics} authorizes the topics of a request on a network thread. */
+    private static final int INLINE_CLASSIC_BYTES = 64 << 10;
+
     /**
      * The memory limit for a request's bytes and its parsed list entries together. It equals the default limit on a
      * request's size.
@@ -68,6 +71,11 @@ final class BulkRequest {
                     ALTER_PARTITION_REASSIGNMENTS -> INLINE_ADMIN_ENTRIES;
             default -> INLINE_ENTRIES;
         };
+    }
+
+    /** Whether the request may have a long list of topics within its bytes fields, which the parser does not count. */
+    static boolean embedsManyTopics(ApiKeys key, int bytes) {
+        return (key == ApiKeys.JOIN_GROUP || key == ApiKeys.SYNC_GROUP) && bytes > INLINE_CLASSIC_BYTES;
     }
 
     /**

@@ -111,8 +111,7 @@ final class GroupListRequests {
                         access,
                         ids -> groups.describe(context, ids),
                         group -> {
-                            if (backend.api().authorizer().restricts(access.caller())
-                                    && group.protocolType().equals(ConsumerProtocol.PROTOCOL_TYPE)) {
+                            if (access.isRestricted() && group.protocolType().equals(ConsumerProtocol.PROTOCOL_TYPE)) {
                                 group.members().forEach(member -> redact(member, access));
                             }
                             return group.setAuthorizedOperations(operations(

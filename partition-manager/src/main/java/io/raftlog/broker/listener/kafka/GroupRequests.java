@@ -78,6 +78,7 @@ final class GroupRequests {
 
     private final KafkaBackend backend;
     private final KafkaGroups groups;
+    private final ClassicTopics classic;
     private final TopicRequests topics;
 
     /** @param topics creates the internal topics of streams groups */
@@ -85,6 +86,7 @@ final class GroupRequests {
         this.topics = topics;
         this.backend = backend;
         this.groups = backend.groups();
+        this.classic = new ClassicTopics(backend);
     }
 
     void serveIn(KafkaApis apis) {
@@ -94,11 +96,11 @@ final class GroupRequests {
                         coordinators(request.data(), request.version(), backend.access(context))));
         apis.<JoinGroupRequest>serve(
                 ApiKeys.JOIN_GROUP,
-                (context, request) -> groups.join(context, request.data())
+                (context, request) -> classic.join(context, request.data())
                         .thenApply(joined -> new JoinGroupResponse(joined, request.version()).data()));
         apis.<SyncGroupRequest>serve(ApiKeys.SYNC_GROUP, this::sync);
         apis.<HeartbeatRequest>serve(
-                ApiKeys.HEARTBEAT, (context, request) -> groups.heartbeat(context, request.data()));
+                ApiKeys.HEARTBEAT, (context, request) -> classic.heartbeat(context, request.data()));
         apis.<LeaveGroupRequest>serve(
                 ApiKeys.LEAVE_GROUP,
                 (context, request) -> groups.leave(context, request.normalizedData())
@@ -188,7 +190,7 @@ final class GroupRequests {
 
     private CompletableFuture<SyncGroupResponseData> sync(RequestContext context, SyncGroupRequest request) {
         return request.areMandatoryProtocolTypeAndNamePresent()
-                ? groups.sync(context, request.data())
+                ? classic.sync(context, request.data())
                 : CompletableFuture.completedFuture(
                         new SyncGroupResponseData().setErrorCode(Errors.INCONSISTENT_GROUP_PROTOCOL.code()));
     }

@@ -92,6 +92,10 @@ final class KafkaApis {
         return api.quotas();
     }
 
+    boolean restricts(Caller caller) {
+        return api.authorizer().restricts(caller);
+    }
+
     KeyedExecutor bulk() {
         return bulk;
     }

@@ -247,14 +247,16 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             RequestParser.Parsed parsed = RequestParser.parse(context, frame.bytes(), LoginPhase.MAX_REQUEST_BYTES);
             return new Received(context, new KafkaRequest(context, parsed.body(), order), null, frame);
         }
-        int maxInline = BulkRequest.inlineEntries(context.header.apiKey());
+        ApiKeys key = context.header.apiKey();
+        int maxInline = BulkRequest.inlineEntries(key);
+        boolean isCostly = BulkRequest.embedsManyTopics(key, frame.bytes().remaining()) && apis.restricts(caller);
         // The request's size in bytes is an upper bound for the number of its list entries: each entry and each list
         // length takes at least one byte.
         int entries = frame.bytes().remaining();
         try {
             RequestParser.Parsed parsed = RequestParser.parse(context, frame.bytes(), maxInline);
             entries = parsed.entries();
-            if (entries <= maxInline && tryCount(frame, BulkRequest.chargedEntries(context.header.apiKey(), entries))) {
+            if (entries <= maxInline && !isCostly && tryCount(frame, BulkRequest.chargedEntries(key, entries))) {
                 return new Received(context, new KafkaRequest(context, parsed.body(), order), null, frame);
             }
         } catch (RequestParser.TooManyEntriesException e) {

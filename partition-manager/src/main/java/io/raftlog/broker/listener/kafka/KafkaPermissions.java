@@ -172,6 +172,7 @@ final class KafkaPermissions {
                 ApiKeys.RENEW_DELEGATION_TOKEN,
                 ApiKeys.EXPIRE_DELEGATION_TOKEN);
         fixed(List.of(), Errors.NONE, AbsentFeatures.SHARE_GROUPS.toArray(ApiKeys[]::new));
+        fixed(List.of(), Errors.NONE, AbsentFeatures.SHARE_GROUP_STATE.toArray(ApiKeys[]::new));
     }
 
     private KafkaPermissions() {}

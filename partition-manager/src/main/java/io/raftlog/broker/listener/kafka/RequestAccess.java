@@ -45,6 +45,11 @@ final class RequestAccess {
         return caller;
     }
 
+    /** Returns false if the caller is certain to see everything, so that a filter can be skipped. */
+    boolean isRestricted() {
+        return api.authorizer().restricts(caller);
+    }
+
     /** Decides without auditing. It is meant for what the caller has not asked for by name, such as the items of a list. */
     boolean allows(Permission permission) {
         return api.authorizer().allows(caller, permission);
