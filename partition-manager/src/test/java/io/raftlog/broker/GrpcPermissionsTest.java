@@ -122,6 +122,11 @@ class GrpcPermissionsTest {
             AbortTransaction | transactional_id: "other" | write transactional-id other | NOT_FOUND
             AbortTransaction | transactional_id: "other" | alter cluster | NOT_FOUND
             WhoAmI | |
+            CheckAccess | operation: READ resource_type: TOPIC resource_name: "absent" | read topic absent
+            CheckAccess | operation: READ resource_type: TOPIC | read topic *
+            CheckAccess | operation: DELETE resource_type: GROUP resource_name: "idle" | delete group idle
+            CheckAccess | operation: DESCRIBE resource_type: GROUP | describe group *
+            CheckAccess | operation: ALTER resource_type: CLUSTER | alter cluster
             CreateUser | name: "new" | alter cluster
             AlterUser | name: "new" disconnect: true | alter cluster
             ListUsers | | describe cluster

@@ -20,6 +20,12 @@ public interface Security {
     /** How the cluster sees this client. It needs no permission. */
     CompletableFuture<Identity> whoAmI();
 
+    /**
+     * Completes if this client has the permission. Otherwise it fails with {@code NOT_AUTHORIZED}, like any request that
+     * needs the permission. Unlike {@link #explain}, it needs no permission on the cluster.
+     */
+    CompletableFuture<Void> check(Permission permission);
+
     default CompletableFuture<Void> createUser(String name, String password, Collection<Acl> acls) {
         return createUser(new User(name, ScramCredential.ofPassword(password)), acls, ChangeMode.APPLY);
     }

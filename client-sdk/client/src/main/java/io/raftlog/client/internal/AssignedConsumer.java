@@ -7,6 +7,7 @@ import io.raftlog.client.TopicPattern;
 import io.raftlog.client.routing.CachedTopic;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failures;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
 import java.util.Collection;
@@ -40,7 +41,7 @@ final class AssignedConsumer<K, V> extends ReadingConsumer<K, V> {
     @Override
     public void assignTopic(String topic) {
         run(() -> {
-            CachedTopic view = Failures.await(router.metadata().topic(topic));
+            CachedTopic view = Failures.await(router.topicFor(Operation.READ, topic));
             wholeTopics.clear();
             replaceAssignment(partitionsOf(view));
             wholeTopics.add(topic);
@@ -65,6 +66,7 @@ final class AssignedConsumer<K, V> extends ReadingConsumer<K, V> {
                         .isPresent())
                 .forEach(added::remove);
         // Look up the offsets before changing any state, so that a failed lookup leaves the assignment unchanged.
+        added.forEach(each -> Failures.await(router.topicFor(Operation.READ, each.topic())));
         Map<TopicPartition, Long> starts = offsets.startOf(start, added);
         before.stream()
                 .filter(partition -> !wanted.contains(partition) || added.contains(partition))

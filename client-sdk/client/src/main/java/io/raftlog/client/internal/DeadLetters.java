@@ -10,6 +10,7 @@ import io.raftlog.client.error.HandlerFailedException;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failures;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.record.RecordBatch;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +34,7 @@ final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCl
         this.groupId = groupId;
         if (topic.isPresent()) {
             // Fail fast if the topic does not exist, rather than when the first record fails.
-            Failures.await(router.metadata().topic(topic.get()));
+            Failures.await(router.topicFor(Operation.WRITE, topic.get()));
             this.topic = topic.get();
             // The producer must stay open until the handler has finished all records. It is therefore not registered
             // with the client, which could close it earlier.

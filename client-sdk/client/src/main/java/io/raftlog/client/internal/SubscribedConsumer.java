@@ -13,6 +13,7 @@ import io.raftlog.client.routing.CachedTopic;
 import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failures;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
@@ -89,9 +90,7 @@ final class SubscribedConsumer<K, V> extends ReadingConsumer<K, V> {
     private void subscribe(GroupSubscription subscription) {
         run(() -> {
             // Fail fast on an unknown topic. Otherwise the member would wait forever for the topic's partitions.
-            subscription
-                    .topics()
-                    .forEach(topic -> Failures.await(router.metadata().topic(topic)));
+            subscription.topics().forEach(topic -> Failures.await(router.topicFor(Operation.READ, topic)));
             Group<K, V> now = group;
             if (now == null) {
                 group = join(subscription);

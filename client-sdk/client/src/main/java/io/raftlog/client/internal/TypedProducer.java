@@ -11,6 +11,7 @@ import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.client.routing.Failures;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
@@ -64,8 +65,8 @@ final class TypedProducer<K, V> implements Producer<K, V> {
         }
         // The topic lookup runs in the background. A later call of trySend finds the topic cached, or reports the
         // lookup's error.
-        CompletableFuture<CachedTopic> lookup = lookups.computeIfAbsent(
-                record.topic(), name -> router.metadata().topic(name));
+        CompletableFuture<CachedTopic> lookup =
+                lookups.computeIfAbsent(record.topic(), name -> router.topicFor(Operation.WRITE, name));
         if (!lookup.isDone()) {
             return Optional.empty();
         }
@@ -95,7 +96,7 @@ final class TypedProducer<K, V> implements Producer<K, V> {
         if (known.isPresent()) {
             return known.get();
         }
-        CompletableFuture<CachedTopic> lookup = router.metadata().topic(name);
+        CompletableFuture<CachedTopic> lookup = router.topicFor(Operation.WRITE, name);
         if (sender.inCallback() && !lookup.isDone()) {
             throw new CallFailedException(Failure.of(
                     ErrorCode.NOT_SENT,

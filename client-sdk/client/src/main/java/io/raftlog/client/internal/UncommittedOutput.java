@@ -12,6 +12,7 @@ import io.raftlog.client.producer.EncodedRecord;
 import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failures;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,7 +50,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
         this.groupId = groupId;
         this.deadLetterTopic = deadLetterTopic;
         // Fail fast if the topic does not exist, rather than when the first record fails.
-        deadLetterTopic.ifPresent(topic -> Failures.await(router.metadata().topic(topic)));
+        deadLetterTopic.ifPresent(topic -> Failures.await(router.topicFor(Operation.WRITE, topic)));
     }
 
     @Override
@@ -111,7 +112,7 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
         <A, B> void add(ProducerRecord<A, B> record, RecordEncoder<A, B> as) {
             EncodedRecord encoded;
             try {
-                encoded = as.encode(record, Failures.await(router.metadata().topic(record.topic())));
+                encoded = as.encode(record, Failures.await(router.topicFor(Operation.WRITE, record.topic())));
             } catch (CallFailedException e) {
                 throw Failures.exception(e.failure(), e);
             }

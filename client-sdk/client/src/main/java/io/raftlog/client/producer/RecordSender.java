@@ -265,7 +265,7 @@ public final class RecordSender implements AutoCloseable {
                         List<PartitionSender> waiting = List.copyOf(waitingForFirstIdentity);
                         waitingForFirstIdentity.clear();
                         waiting.forEach(sender -> sender.begin(identity));
-                    } else if (isDenied(thrown)) {
+                    } else if (CallFailedException.isDenial(thrown)) {
                         firstIdentityDenied = true;
                         List<PartitionSender> waiting = List.copyOf(waitingForFirstIdentity);
                         waitingForFirstIdentity.clear();
@@ -281,16 +281,12 @@ public final class RecordSender implements AutoCloseable {
                 .whenComplete((identity, thrown) -> loop.execute(() -> {
                     if (thrown == null) {
                         sender.begin(identity);
-                    } else if (isDenied(thrown)) {
+                    } else if (CallFailedException.isDenial(thrown)) {
                         sender.failAll(CallFailedException.failureOf(thrown));
                     } else {
                         identityRefused(thrown, () -> requestFreshIdentity(sender));
                     }
                 }));
-    }
-
-    private static boolean isDenied(Throwable thrown) {
-        return CallFailedException.failureOf(thrown).code() == ErrorCode.NOT_AUTHORIZED;
     }
 
     private void identityRefused(Throwable thrown, Runnable retry) {

@@ -18,6 +18,11 @@ public final class CallFailedException extends RuntimeException {
         return failure;
     }
 
+    /** Whether a future has failed because the client lacks a permission. */
+    public static boolean isDenial(Throwable thrown) {
+        return failureOf(thrown).code() == ErrorCode.NOT_AUTHORIZED;
+    }
+
     /**
      * Extracts the failure from a future's exception. Any other exception type indicates a bug in the client or an
      * invalid response, and becomes a failure with an unknown outcome.

@@ -3,16 +3,21 @@ package io.raftlog.client.routing;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.raftlog.client.ClientConfig;
+import io.raftlog.model.Acl;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.BrokerGrpc;
+import io.raftlog.protocol.v1.CheckAccessRequest;
+import io.raftlog.protocol.v1.CheckAccessResponse;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.FetchRequest;
 import io.raftlog.protocol.v1.FetchResponse;
 import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.InitProducerRequest;
 import io.raftlog.protocol.v1.ListedOffset;
+import io.raftlog.protocol.v1.SecurityGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -228,6 +233,39 @@ public final class ClusterRouter implements AutoCloseable {
                 Failure::allowsIdempotentRetry,
                 backoff::nextNanos,
                 timer);
+    }
+
+    /**
+     * Fails unless this client has a permission.
+     *
+     * @param name empty for all resources of the type
+     */
+    public CompletableFuture<CheckAccessResponse> checkAccess(
+            Acl.Operation operation, Acl.ResourceType type, Optional<String> name) {
+        var request = CheckAccessRequest.newBuilder()
+                .setOperation(SecurityProtos.convert(operation, io.raftlog.protocol.v1.Acl.Operation.class))
+                .setResourceType(SecurityProtos.convert(type, io.raftlog.protocol.v1.Acl.ResourceType.class));
+        name.ifPresent(request::setResourceName);
+        return change(SecurityGrpc.getCheckAccessMethod(), request.build());
+    }
+
+    /** Like {@link ClusterMetadata#topic}, for a caller that is about to do {@code operation} with the topic. */
+    public CompletableFuture<CachedTopic> topicFor(Acl.Operation operation, String name) {
+        return beforeOperation(operation, name, metadata.topic(name));
+    }
+
+    /**
+     * Makes a denied lookup of a topic fail with the refusal of the operation that was to follow. The lookup's own
+     * refusal tells how to grant Describe, which is not enough. Read, Write, Delete and Alter include Describe.
+     */
+    public CompletableFuture<CachedTopic> beforeOperation(
+            Acl.Operation operation, String topic, CompletableFuture<CachedTopic> lookup) {
+        return lookup.exceptionallyCompose(thrown -> CallFailedException.isDenial(thrown)
+                ? checkAccess(operation, Acl.ResourceType.TOPIC, Optional.of(topic))
+                        .handle((allowed, other) ->
+                                other != null && CallFailedException.isDenial(other) ? other : thrown)
+                        .thenCompose(CompletableFuture::failedFuture)
+                : lookup);
     }
 
     /** Sends a request to one node, without retries. */

@@ -6,6 +6,7 @@ import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE_CONFIGS;
 
 import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.SecurityHandler;
 import io.raftlog.broker.api.SecurityStatusHandler;
 import io.raftlog.broker.runtime.RequestException;
@@ -20,6 +21,8 @@ import io.raftlog.protocol.v1.AlterAclsResponse;
 import io.raftlog.protocol.v1.AlterQuotaRequest;
 import io.raftlog.protocol.v1.AlterQuotaResponse;
 import io.raftlog.protocol.v1.AlterUserResponse;
+import io.raftlog.protocol.v1.CheckAccessRequest;
+import io.raftlog.protocol.v1.CheckAccessResponse;
 import io.raftlog.protocol.v1.CreateUserResponse;
 import io.raftlog.protocol.v1.DeleteUserResponse;
 import io.raftlog.protocol.v1.ListAclsResponse;
@@ -44,6 +47,10 @@ final class SecurityService {
                 SecurityGrpc.getWhoAmIMethod(),
                 request -> List.of(),
                 (caller, request) -> CompletableFuture.completedFuture(status.whoAmI(caller)));
+        endpoints.unary(
+                SecurityGrpc.getCheckAccessMethod(),
+                request -> List.of(valid(() -> permission(request))),
+                (caller, request) -> CompletableFuture.completedFuture(CheckAccessResponse.getDefaultInstance()));
         endpoints.unary(
                 SecurityGrpc.getExplainAccessMethod(),
                 request -> List.of(DESCRIBE.cluster()),
@@ -122,6 +129,17 @@ final class SecurityService {
                                         .map(SecurityProtos::toProto)
                                         .toList())
                                 .build()));
+    }
+
+    private static Permission permission(CheckAccessRequest request) {
+        Permission.Operation operation = SecurityProtos.convert(request.getOperation(), Permission.Operation.class);
+        String name = request.getResourceName();
+        return switch (request.getResourceType()) {
+            case CLUSTER -> operation.cluster();
+            case TOPIC -> request.hasResourceName() ? operation.topic(name) : operation.allTopics();
+            case GROUP -> request.hasResourceName() ? operation.group(name) : operation.allGroups();
+            default -> throw new IllegalArgumentException("the resource must be the cluster, a topic or a group");
+        };
     }
 
     private static DeleteUserResponse deleted(List<Acl> acls) {

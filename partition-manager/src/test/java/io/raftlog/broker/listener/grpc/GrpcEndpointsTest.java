@@ -18,7 +18,9 @@ import io.raftlog.broker.api.Api;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.Acl;
 import io.raftlog.protocol.v1.BrokerGrpc;
+import io.raftlog.protocol.v1.CheckAccessRequest;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.DescribeGroupResponse;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
@@ -174,6 +176,10 @@ class GrpcEndpointsTest {
         // A fetch without a size is invalid before its topics are looked at.
         Optional.ofNullable(message.getDescriptorForType().findFieldByName("max_bytes"))
                 .ifPresent(field -> message.setField(field, 1));
+        // A check without a permission is invalid before the caller is looked at.
+        if (message instanceof CheckAccessRequest.Builder check) {
+            check.setOperation(Acl.Operation.READ).setResourceType(Acl.ResourceType.TOPIC);
+        }
         return message.build();
     }
 }

@@ -4,18 +4,10 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.GroupListing;
-import io.raftlog.client.admin.Identity;
-import io.raftlog.client.admin.Security;
 import io.raftlog.client.error.RaftlogException;
-import io.raftlog.client.error.RefusedException;
 import io.raftlog.common.FileTree;
-import io.raftlog.model.Acl;
-import io.raftlog.model.Acl.Operation;
-import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.PartitionId;
-import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
 import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.GroupOffset;
 import io.raftlog.tools.backup.Manifest.Partition;
@@ -79,7 +71,8 @@ public final class Backup {
     }
 
     /**
-     * Makes a backup in a new subfolder of {@code folder}. If the backup fails, the next backup resumes it.
+     * Makes a backup in a new subfolder of {@code folder}. If the backup fails, the next backup resumes it. It lacks
+     * the topics and groups that the client may not describe.
      *
      * @param topics the names of the topics to back up; empty for all topics
      * @param withAccess whether a backup of all topics includes users, ACLs and quotas
@@ -90,45 +83,9 @@ public final class Backup {
         Optional<AccessCopy> access = withAccess && topics.isEmpty()
                 ? Optional.of(AccessCopy.of(client.admin().security()))
                 : Optional.empty();
-        warnOfHiddenParts(client.admin().security(), topics.isEmpty(), listener);
         try (BackupFolder backups = BackupFolder.open(folder)) {
             return new Backup(client, backups, topics, listener).run(access);
         }
-    }
-
-    /** Lists leave out what the user may not describe, so the backup would look complete without it. */
-    private static void warnOfHiddenParts(Security security, boolean allTopics, Listener listener) throws Exception {
-        Identity self = Workers.await(security.whoAmI());
-        if (self.mode() != SecurityMode.ENFORCE || self.superuser()) {
-            return;
-        }
-        String user = self.principal().substring(Acl.USER_PREFIX.length());
-        String grant = "; to include all, ask an admin to run: raftlog acl add " + Names.shellWord(user);
-        try {
-            if (allTopics && !hasOnAll(security, user, self, Operation.DESCRIBE, ResourceType.TOPIC)) {
-                listener.warn(
-                        "the backup lacks the topics that this user may not describe" + grant + " describe topic '*'");
-            }
-            if (!hasOnAll(security, user, self, Operation.DESCRIBE, ResourceType.GROUP)) {
-                listener.warn(
-                        "the backup lacks the groups that this user may not describe" + grant + " describe group '*'");
-            }
-            if (allTopics && !hasOnAll(security, user, self, Operation.DESCRIBE_CONFIGS, ResourceType.GROUP)) {
-                listener.warn("the backup lacks the settings of groups that are hidden from this user" + grant
-                        + " describe-configs group '*'");
-            }
-        } catch (RefusedException e) {
-            if (e.code() != ErrorCode.NOT_AUTHORIZED) {
-                throw e;
-            }
-            listener.warn("the backup has only the topics, groups and settings that this user may describe");
-        }
-    }
-
-    private static boolean hasOnAll(
-            Security security, String user, Identity self, Operation operation, ResourceType type) throws Exception {
-        return Workers.await(security.explain(user, self.address(), operation, type, Acl.WILDCARD))
-                .allowed();
     }
 
     /** Verifies a backup, or the newest backup in a folder. Throws if any part of it is missing, damaged or invalid. */

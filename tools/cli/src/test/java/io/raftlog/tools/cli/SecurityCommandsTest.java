@@ -5,9 +5,14 @@ import static io.raftlog.tools.cli.output.ExitCode.FAILED;
 import static io.raftlog.tools.cli.output.ExitCode.NOT_FOUND;
 import static io.raftlog.tools.cli.output.ExitCode.USAGE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftlog.client.Profile;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Serdes;
+import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
@@ -18,11 +23,11 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -116,31 +121,67 @@ class SecurityCommandsTest {
         assertThat(access(admin)).isEqualTo(before);
     }
 
-    /** A command may lack several permissions, and each refusal names one. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             writer    | produce orders
+            reader    | consume orders -n 1
             o'hara    | consume orders -n 1 --group=-$(x)*
             User:ann  | topic create own -p 1
+            trimmer   | topic trim orders --before 0 --apply --yes
+            grower    | topic alter orders -p 2 --accept-key-order-break -c retention.ms=-1 --dry-run
             -auditor  | user list
             watcher   | cluster health
             limiter   | quota set somebody --produce 1MB
             """)
-    void theCommandsThatRefusalsNameGrantWhatIsMissing(String name, String command) throws Exception {
+    void theCommandsThatOneRefusalNamesGrantAllThatIsMissing(String name, String command) throws Exception {
         admin.run("user create --no-password -- " + name);
         admin.run("user config --for raftlog --to refused.properties -- " + name);
         var user = new Operator(folder, Map.of("RAFTLOG_PROFILE", "refused.properties"), "record\n");
-        List<String> remedies = new ArrayList<>();
 
-        for (TestStdio run = user.stdio(); run.run(command.split(" ")) != 0; run = user.stdio()) {
-            String remedy = remedyIn(run.stderr());
-            assertThat(remedies).as(run.stderr()).doesNotContain(remedy);
-            remedies.add(remedy);
-            // A request for a producer id names no topic, so its remedy leaves the name to the admin.
-            admin.run(ShellWords.argumentsOf(remedy.replace("topic NAME", "topic orders")));
+        grantWhatIsNamedIn(user.fails(DENIED, command));
+
+        user.run(command);
+    }
+
+    @Test
+    void theSdkNamesThePermissionForWhatItWasToDoWithAHiddenTopic() throws Exception {
+        admin.run("user create sdk --no-password");
+        admin.run("user config sdk --for raftlog --to sdk.properties");
+
+        try (var client = RaftlogClient.connect(
+                        Profile.read(folder.resolve("sdk.properties")).clientConfig());
+                var producer = client.producer(Serdes.string(), Serdes.string()).build();
+                var reader = client.consumer(Serdes.string(), Serdes.string()).build();
+                var member = client.consumer(Serdes.string(), Serdes.string())
+                        .group("sdk")
+                        .build()) {
+            var partition = new TopicPartition("orders", 0);
+
+            assertThatThrownBy(() -> producer.send("orders", null, "denied").join())
+                    .hasMessageContaining("acl add sdk write topic orders");
+            assertThatThrownBy(() -> reader.assignTopic("orders"))
+                    .hasMessageContaining("acl add sdk read topic orders");
+            assertThatThrownBy(() -> reader.assign(List.of(partition)))
+                    .hasMessageContaining("acl add sdk read topic orders");
+            assertThatThrownBy(() -> member.subscribe(List.of("orders")))
+                    .hasMessageContaining("acl add sdk read topic orders");
+            assertThatThrownBy(client.admin().trim(partition, 0)::join)
+                    .hasMessageContaining("acl add sdk delete topic orders");
+            assertThatThrownBy(client.admin().compactNow("orders")::join)
+                    .hasMessageContaining("acl add sdk alter topic orders");
+            assertThatThrownBy(client.admin().describeTopic("orders")::join)
+                    .hasMessageContaining("acl add sdk describe topic orders");
         }
+    }
 
-        assertThat(remedies).isNotEmpty();
+    @Test
+    void noSettingsArePrintedWithAWrongPassword() {
+        admin.run("user create typist --password-from password");
+
+        assertThat(admin.withInput("a typo")
+                        .fails(DENIED, "user config typist --for java --password-from - --to typist"))
+                .contains("not the password of typist");
+        assertThat(folder.resolve("typist")).doesNotExist();
     }
 
     @Test
@@ -285,22 +326,33 @@ class SecurityCommandsTest {
     }
 
     @Test
-    @LongRunning("three backups, each with its own TLS connection")
-    void aCommandNeverTakesAHiddenTopicForAMissingOne() {
-        admin.run("user create blind --password-from password");
+    @LongRunning("a dozen commands, each with its own TLS connection")
+    void aBackupThatCouldLackSomethingFailsUnlessAPartialOneIsAskedFor() throws Exception {
+        admin.run("topic create unseen -p 1");
+        admin.run("user create blind --password-from password --reads orders");
         Operator blind = user("blind", PASSWORD);
-        String backup = "backup --without-users --to partial";
+        String backup = "backup --without-users --to nightly";
 
-        assertThat(blind.fails(DENIED, "bench consume orders")).contains("describe topic orders");
-        assertThat(blind.fails(ExitCode.OK, backup)).contains("only the topics, groups and settings");
+        assertThat(blind.fails(DENIED, "bench consume unseen")).contains("read topic unseen");
+        assertThat(blind.fails(DENIED, backup)).contains("read topic '*'", "--partial");
+        assertThat(blind.fails(DENIED, backup + " -t orders")).contains("describe group '*'", "--partial");
+        assertThat(folder.resolve("nightly")).doesNotExist();
 
-        admin.run("acl add blind describe cluster");
-        assertThat(blind.fails(ExitCode.OK, backup))
-                .contains("blind describe topic '*'", "blind describe group '*'", "blind describe-configs group '*'");
+        grantWhatIsNamedIn(blind.fails(DENIED, backup + " --partial"));
+        assertThat(blind.json(backup + " --partial").get("topics").asInt()).isOne();
 
-        Stream.of("read topic *", "describe-configs topic *", "describe group *", "describe-configs group *")
-                .forEach(rule -> admin.run("acl add blind " + rule));
-        assertThat(blind.fails(ExitCode.OK, backup)).doesNotContain("this user");
+        grantWhatIsNamedIn(blind.fails(DENIED, "backup --to nightly"));
+        assertThat(blind.json("backup --to nightly").get("topics").asInt())
+                .isEqualTo(admin.json("topic list").size());
+
+        admin.run("acl add blind describe topic unseen --deny");
+        assertThat(blind.fails(DENIED, backup)).contains("an ACL denies it").doesNotContain("unseen");
+    }
+
+    private void grantWhatIsNamedIn(String refusal) throws Exception {
+        for (MatchResult remedy : REMEDY.matcher(refusal).results().toList()) {
+            admin.run(ShellWords.argumentsOf(remedy.group()));
+        }
     }
 
     private static List<String> access(Operator operator) {

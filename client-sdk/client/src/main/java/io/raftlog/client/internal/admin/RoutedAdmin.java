@@ -27,6 +27,7 @@ import io.raftlog.client.routing.ClusterRouter;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.client.routing.Failures;
 import io.raftlog.common.Futures;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
@@ -131,8 +132,8 @@ public final class RoutedAdmin implements Admin {
 
     @Override
     public CompletableFuture<Long> trim(TopicPartition partition, long beforeOffset) {
-        return forApplications(router.metadata()
-                .topicOf(partition)
+        return forApplications(router.beforeOperation(
+                        Operation.DELETE, partition.topic(), router.metadata().topicOf(partition))
                 .thenCompose(topic -> trim(topic.partitionId(partition.partition()), beforeOffset)));
     }
 
@@ -155,7 +156,8 @@ public final class RoutedAdmin implements Admin {
     @Override
     public CompletableFuture<CompactionReport> compactNow(String topic) {
         return forApplications(
-                router.metadata().lookUp(topic).thenCompose(found -> new CompactionQuery(router).run(found, true)));
+                router.beforeOperation(Operation.ALTER, topic, router.metadata().lookUp(topic))
+                        .thenCompose(found -> new CompactionQuery(router).run(found, true)));
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.DeletedUser;
 import io.raftlog.client.admin.Identity;
 import io.raftlog.client.admin.ModeChange;
+import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Security;
 import io.raftlog.client.admin.SecurityStatus;
 import io.raftlog.client.admin.User;
@@ -186,6 +187,11 @@ final class RoutedSecurity implements Security {
         return decoded(
                 router.change(SecurityGrpc.getListAclsMethod(), ListAclsRequest.getDefaultInstance()),
                 response -> aclsFromProto(response.getAclsList()));
+    }
+
+    @Override
+    public CompletableFuture<Void> check(Permission permission) {
+        return done(router.checkAccess(permission.operation(), permission.type(), permission.name()));
     }
 
     @Override

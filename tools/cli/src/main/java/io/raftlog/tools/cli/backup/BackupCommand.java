@@ -1,5 +1,8 @@
 package io.raftlog.tools.cli.backup;
 
+import io.raftlog.client.admin.Permission;
+import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.backup.Backup;
 import io.raftlog.tools.bench.Pacer;
 import io.raftlog.tools.cli.command.Progress;
@@ -10,6 +13,7 @@ import io.raftlog.tools.cli.output.ExitCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,6 +35,8 @@ import picocli.CommandLine.Option;
             "Restore the newest backup:  raftlog restore DIR"
         })
 public final class BackupCommand extends Subcommand {
+    private static final String PARTIAL = "to leave out the topics and groups that you may not describe:  --partial";
+
     @ArgGroup(multiplicity = "1")
     Action action = new Action();
 
@@ -60,6 +66,12 @@ public final class BackupCommand extends Subcommand {
     boolean withoutUsers;
 
     @Option(
+            names = "--partial",
+            description =
+                    "Leave out the topics and groups that you may not describe. Default: fail if there could be any.")
+    boolean partial;
+
+    @Option(
             names = "--max-rate",
             paramLabel = "SIZE",
             description = "Maximum read rate per second, such as 50MB. Default: no limit.")
@@ -86,6 +98,7 @@ public final class BackupCommand extends Subcommand {
         Thread onInterrupt = new Thread(
                 () -> say("interrupted; the next backup to " + folder + " resumes from here"), "interrupted");
         try (Progress progress = Progress.of(stdio(), "backup", "bytes", -1)) {
+            requirePermissions();
             for (String topic : topics) {
                 Topics.find(this, topic);
             }
@@ -98,6 +111,39 @@ public final class BackupCommand extends Subcommand {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write the backup to " + folder, e);
         }
+    }
+
+    /** Lists leave out what the user may not describe, so a backup that lacks it would look complete. */
+    private void requirePermissions() throws Exception {
+        List<Permission> needed = new ArrayList<>();
+        List<String> without = new ArrayList<>();
+        for (String topic : partial && topics.isEmpty() ? visibleTopics() : topics) {
+            needed.add(Permission.onTopic(Operation.READ, topic));
+            needed.add(Permission.onTopic(Operation.DESCRIBE_CONFIGS, topic));
+        }
+        if (!partial) {
+            if (topics.isEmpty()) {
+                needed.add(Permission.onAllTopics(Operation.READ));
+                needed.add(Permission.onAllTopics(Operation.DESCRIBE_CONFIGS));
+            }
+            needed.add(Permission.onAllGroups(Operation.DESCRIBE));
+            needed.add(Permission.onAllGroups(Operation.DESCRIBE_CONFIGS));
+            without.add(PARTIAL);
+        }
+        if (topics.isEmpty() && !withoutUsers) {
+            needed.add(Permission.onCluster(Operation.ALTER));
+            needed.add(Permission.onCluster(Operation.DESCRIBE_CONFIGS));
+            without.add("to leave out users, ACLs and quotas:  --without-users");
+        }
+        require(needed, without.toArray(String[]::new));
+        if (!partial && topics.isEmpty()) {
+            // Read includes Describe, but a rule that denies Describe still hides a topic.
+            require(List.of(Permission.onAllTopics(Operation.DESCRIBE)), PARTIAL);
+        }
+    }
+
+    private List<String> visibleTopics() throws Exception {
+        return await(admin().listTopics()).stream().map(Topic::name).toList();
     }
 
     private Backup.Listener listener(Progress progress) {

@@ -1,6 +1,8 @@
 package io.raftlog.tools.cli.bench;
 
+import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.bench.ConsumeBench;
 import io.raftlog.tools.cli.command.Progress;
@@ -23,6 +25,11 @@ final class BenchConsume extends BenchSubcommand {
     private record Report(Parameters parameters, ConsumeBench.Result result) {}
 
     private record Parameters(String topic, int partitions, int replicas, long maxRecords) {}
+
+    @Override
+    protected List<Permission> permissions() {
+        return List.of(Permission.onTopic(Operation.READ, topicName()));
+    }
 
     @Override
     protected ExitCode run() throws Exception {

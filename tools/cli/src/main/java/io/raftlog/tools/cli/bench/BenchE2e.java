@@ -1,6 +1,8 @@
 package io.raftlog.tools.cli.bench;
 
+import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.bench.EndToEndBench;
 import io.raftlog.tools.bench.Load;
@@ -23,6 +25,12 @@ final class BenchE2e extends BenchSubcommand {
 
     /** The command's output with {@code -o json}. */
     private record Report(BenchLoadOptions.Parameters parameters, EndToEndBench.Result result) {}
+
+    @Override
+    protected List<Permission> permissions() {
+        return List.of(
+                Permission.onTopic(Operation.WRITE, topicName()), Permission.onTopic(Operation.READ, topicName()));
+    }
 
     @Override
     protected ExitCode run() throws Exception {

@@ -1,6 +1,8 @@
 package io.raftlog.tools.cli.bench;
 
+import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.bench.Load;
 import io.raftlog.tools.bench.ProduceBench;
@@ -22,6 +24,11 @@ final class BenchProduce extends BenchSubcommand {
 
     /** The command's output with {@code -o json}. */
     private record Report(BenchLoadOptions.Parameters parameters, ProduceResult result) {}
+
+    @Override
+    protected List<Permission> permissions() {
+        return List.of(Permission.onTopic(Operation.WRITE, topicName()));
+    }
 
     @Override
     protected ExitCode run() throws Exception {

@@ -17,14 +17,16 @@ public final class Passwords {
 
     private Passwords() {}
 
-    /** Returns the first line of the file, or of standard input if the file is {@code -}. */
+    /** Returns the first line of the file, or of standard input if the file is {@code -}. A terminal does not show it. */
     public static String read(Stdio stdio, Path file) {
         try {
             if (file.toString().equals("-")) {
-                return firstLine(stdio.in(), "standard input");
+                return stdio.isInteractive()
+                        ? readHidden(stdio, "password")
+                        : firstLine(stdio.in(), "the first line of standard input");
             }
             try (InputStream in = Files.newInputStream(stdio.directory().resolve(file))) {
-                return firstLine(in, file.toString());
+                return firstLine(in, "the first line of " + file);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read the password in " + file, e);
@@ -40,21 +42,29 @@ public final class Passwords {
         if (options.noInput || !stdio.isInteractive()) {
             throw CommandFailure.usage("the " + what + " is needed, and there is no terminal to ask on", alternative);
         }
+        return readHidden(stdio, what);
+    }
+
+    private static String readHidden(Stdio stdio, String what) {
         // Java's Console is absent if standard output is redirected, as it is for a configuration.
-        Thread restore = new Thread(() -> stty("echo"), "echo");
+        Thread restore = new Thread(() -> endPrompt(stdio), "echo");
         Runtime.getRuntime().addShutdownHook(restore);
         stty("-echo");
         try {
             stdio.err().print(Names.escaped(what) + ": ");
             stdio.err().flush();
-            return firstLine(stdio.in(), "the input");
+            return firstLine(stdio.in(), "the password");
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read the password", e);
         } finally {
-            stty("echo");
+            endPrompt(stdio);
             Runtime.getRuntime().removeShutdownHook(restore);
-            stdio.err().println();
         }
+    }
+
+    private static void endPrompt(Stdio stdio) {
+        stty("echo");
+        stdio.err().println();
     }
 
     private static void stty(String setting) {
@@ -74,17 +84,20 @@ public final class Passwords {
     }
 
     /** Reads no further than the line's end, because the rest of standard input may be the command's data. */
-    private static String firstLine(InputStream in, String source) throws IOException {
+    private static String firstLine(InputStream in, String subject) throws IOException {
         var line = new ByteArrayOutputStream();
         for (int next = in.read(); next >= 0 && next != '\n'; next = in.read()) {
             if (line.size() == MAX_BYTES) {
-                throw CommandFailure.usage("the password in " + source + " is longer than " + MAX_BYTES + " bytes");
+                throw CommandFailure.usage(subject + " is longer than " + MAX_BYTES + " bytes");
             }
             line.write(next);
         }
         String password = line.toString(UTF_8).replaceFirst("\r$", "");
-        if (password.isEmpty() || password.indexOf('\uFFFD') >= 0) {
-            throw CommandFailure.usage("the first line of " + source + " is empty, or is not text in UTF-8");
+        if (password.isEmpty()) {
+            throw CommandFailure.usage(subject + " is empty");
+        }
+        if (password.indexOf('\uFFFD') >= 0) {
+            throw CommandFailure.usage(subject + " is not text in UTF-8");
         }
         return password;
     }

@@ -5,6 +5,9 @@ import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.Permission;
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -18,6 +21,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,12 +58,56 @@ public abstract class Subcommand implements Callable<Integer> {
     /** Runs the command. Data goes to {@link #output}, messages to {@link #say}. */
     protected abstract ExitCode run() throws Exception;
 
+    /**
+     * The permissions that the command's requests need. A request is refused for only one permission, so after a refusal
+     * these are checked, and the error names all that are missing. A command with a single request need not list any.
+     */
+    protected List<Permission> permissions() {
+        return List.of();
+    }
+
+    /**
+     * Throws if the user lacks any of the permissions, with the commands that grant all of them.
+     *
+     * @param alternatives what the user can do without them
+     */
+    protected final void require(List<Permission> permissions, String... alternatives)
+            throws ExecutionException, InterruptedException {
+        List<RefusedException> denials = new ArrayList<>();
+        for (Permission permission : permissions) {
+            try {
+                await(admin().security().check(permission));
+            } catch (ExecutionException e) {
+                denials.add(denial(e).orElseThrow(() -> e));
+            }
+        }
+        if (!denials.isEmpty()) {
+            int others = denials.size() - 1;
+            throw CommandFailure.of(
+                    ErrorCode.NOT_AUTHORIZED,
+                    denials.get(0).reason() + (others == 0 ? "" : "; it lacks " + others + " more"),
+                    Stream.concat(denials.stream().map(RefusedException::hint).distinct(), Stream.of(alternatives))
+                            .toArray(String[]::new));
+        }
+    }
+
+    private static Optional<RefusedException> denial(Exception thrown) {
+        return Futures.cause(thrown) instanceof RefusedException refused && refused.code() == ErrorCode.NOT_AUTHORIZED
+                ? Optional.of(refused)
+                : Optional.empty();
+    }
+
     @Override
     public final Integer call() throws Exception {
         try {
             ExitCode code = run();
             stdio().out().flush();
             return code.number();
+        } catch (Exception e) {
+            if (denial(e).isPresent()) {
+                require(permissions());
+            }
+            throw e;
         } finally {
             if (client != null) {
                 client.close();

@@ -5,6 +5,8 @@ import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.GroupRebalance;
 import io.raftlog.client.admin.OffsetReset;
+import io.raftlog.client.admin.Permission;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
@@ -179,6 +181,11 @@ public final class GroupCommand {
 
         /** The command's output with {@code -o json}. */
         private record Deleted(String groupId, boolean deleted) {}
+
+        @Override
+        protected List<Permission> permissions() {
+            return dryRun ? List.of() : List.of(Permission.onGroup(Operation.DELETE, group));
+        }
 
         @Override
         protected ExitCode run() throws Exception {

@@ -1,6 +1,8 @@
 package io.raftlog.tools.cli.group;
 
 import io.raftlog.client.admin.OffsetReset;
+import io.raftlog.client.admin.Permission;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.format.LogPosition;
@@ -12,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -62,6 +65,16 @@ final class GroupResetOffsets extends ChangingSubcommand {
 
     @Option(names = "--apply", description = "Apply the changes.")
     boolean apply;
+
+    @Override
+    protected List<Permission> permissions() {
+        return Stream.concat(
+                        Stream.of(Permission.onGroup(Operation.READ, group)),
+                        scope().topics().keySet().stream()
+                                .sorted()
+                                .map(topic -> Permission.onTopic(Operation.READ, topic)))
+                .toList();
+    }
 
     @Override
     protected ExitCode run() throws Exception {

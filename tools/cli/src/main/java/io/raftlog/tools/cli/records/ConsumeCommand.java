@@ -4,8 +4,10 @@ import io.raftlog.client.Consumer;
 import io.raftlog.client.ConsumerBuilder;
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.Serdes;
+import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.OffsetOutOfRangeException;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ReadingRange;
@@ -102,6 +104,12 @@ public final class ConsumeCommand extends Subcommand {
             description = "Read from the replicas in this rack, even if they are followers. Default: from the leaders.")
     @Nullable
     String rack;
+
+    @Override
+    protected List<Permission> permissions() {
+        Permission records = Permission.onTopic(Operation.READ, topic);
+        return group == null ? List.of(records) : List.of(records, Permission.onGroup(Operation.READ, group));
+    }
 
     @Override
     protected ExitCode run() throws Exception {

@@ -5,7 +5,9 @@ import io.raftlog.client.Producer;
 import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
+import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.tools.cli.command.Progress;
 import io.raftlog.tools.cli.command.Subcommand;
@@ -113,6 +115,11 @@ public final class ProduceCommand extends Subcommand {
 
     @Option(names = "--dry-run", description = "Only read and check all lines.")
     boolean dryRun;
+
+    @Override
+    protected List<Permission> permissions() {
+        return dryRun ? List.of() : List.of(Permission.onTopic(Operation.WRITE, topic));
+    }
 
     @Override
     protected ExitCode run() throws Exception {

@@ -9,6 +9,8 @@ import io.raftlog.tls.TlsFileException;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.LocalKeys;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -40,8 +42,11 @@ final class KeyCommands {
         Path file;
 
         final Path file() {
-            return Objects.requireNonNullElse(
-                    file, Objects.requireNonNullElse(global().securityFile, Path.of("cluster.pem")));
+            return file != null ? file : Objects.requireNonNullElseGet(global().securityFile, this::defaultFile);
+        }
+
+        Path defaultFile() {
+            return Path.of("cluster.pem");
         }
 
         final Path path() {
@@ -95,10 +100,24 @@ final class KeyCommands {
         }
     }
 
-    @Command(name = "ca", description = "Print the certificate of the cluster's CA, for clients. It is not secret.")
+    @Command(
+            name = "ca",
+            description = "Print the certificate of the cluster's CA, for clients. It is not secret.",
+            footer = {"", "If this directory has no cluster.pem, the default is the file of its local cluster."})
     static final class Ca extends FileCommand {
         /** The command's output with {@code -o json}. */
         private record Certificates(String pem) {}
+
+        @Override
+        Path defaultFile() {
+            Path here = super.defaultFile();
+            return Files.exists(stdio().directory().resolve(here))
+                    ? here
+                    : LocalCluster.open(defaultDataDirectory())
+                            .flatMap(LocalCluster::keys)
+                            .map(LocalKeys::clusterFile)
+                            .orElse(here);
+        }
 
         @Override
         protected ExitCode run() {

@@ -1,6 +1,11 @@
 package io.raftlog.tools.cli.security;
 
+import io.raftlog.client.Credentials;
+import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.SecurityStatus;
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -71,6 +76,7 @@ final class UserConfig extends Subcommand {
         Optional<String> password = source.read(stdio(), global(), name);
         UserCommand.find(this, name);
         List<String> servers = servers(await(admin().security().status()));
+        password.ifPresent(this::tryLogin);
         Optional<CertifiedKey> certificate = password.isPresent()
                 ? Optional.empty()
                 : Optional.of(UserCertificate.issue(
@@ -98,6 +104,25 @@ final class UserConfig extends Subcommand {
                         view -> view.settings().stream().flatMap(String::lines).toList());
         written.forEach(file -> say("wrote " + file));
         return ExitCode.OK;
+    }
+
+    /** A wrong password would otherwise show only when the application starts. No password is sent without TLS. */
+    private void tryLogin(String password) {
+        if (clientConfig().tls() == null) {
+            return;
+        }
+        try {
+            RaftlogClient.connect(clientConfig().withCredentials(Credentials.password(name, password)))
+                    .close();
+        } catch (RefusedException e) {
+            if (e.code() != ErrorCode.AUTHENTICATION_FAILED) {
+                throw e;
+            }
+            throw CommandFailure.of(
+                    e.code(),
+                    "this is not the password of " + name,
+                    "to set a new one:  raftlog user password " + Names.shellWord(name));
+        }
     }
 
     /** Returns the addresses of one listener on all nodes that have responded. */

@@ -2,9 +2,11 @@ package io.raftlog.tools.cli.topic;
 
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicChange;
 import io.raftlog.client.admin.TopicDescription;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
@@ -14,6 +16,7 @@ import io.raftlog.tools.cli.output.Table;
 import io.raftlog.tools.cli.records.ConsumeCommand;
 import io.raftlog.tools.cli.records.ProduceCommand;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -171,6 +174,18 @@ public final class TopicCommand {
 
         @Option(names = "--dry-run", description = "Only check whether it could be changed.")
         boolean dryRun;
+
+        @Override
+        protected List<Permission> permissions() {
+            List<Permission> needed = new ArrayList<>();
+            if (partitions != null) {
+                needed.add(Permission.onTopic(Operation.ALTER, topic));
+            }
+            if (!set.isEmpty() || !unset.isEmpty()) {
+                needed.add(Permission.onTopic(Operation.ALTER_CONFIGS, topic));
+            }
+            return needed;
+        }
 
         @Override
         protected ExitCode run() throws Exception {

@@ -2,7 +2,9 @@ package io.raftlog.tools.cli.topic;
 
 import io.raftlog.client.Consumer;
 import io.raftlog.client.Serdes;
+import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.ReadingRange;
@@ -44,6 +46,11 @@ final class TopicTrim extends ChangingSubcommand {
 
     @Option(names = "--apply", description = "Delete the records, after a confirmation.")
     boolean apply;
+
+    @Override
+    protected List<Permission> permissions() {
+        return apply ? List.of(Permission.onTopic(Operation.DELETE, topic)) : List.of();
+    }
 
     @Override
     protected ExitCode run() throws Exception {
