@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
 
 /**
- * Executes incoming calls of one type sequentially for each Raft group. Calls that may block run on other threads, so
+ * Executes incoming appends and snapshot installations sequentially for each Raft group. Calls that may block run on other threads, so
  * that groups do not delay each other.
  *
  * <p>The order matters because Ratis 3.3.0 checks the term of an append under a lock, but writes to the log outside

@@ -5,9 +5,11 @@ import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -25,6 +27,7 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
+import org.apache.ratis.thirdparty.com.google.common.collect.MapMaker;
 import org.apache.ratis.thirdparty.com.google.common.util.concurrent.MoreExecutors;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
@@ -51,8 +54,15 @@ final class PeerCalls implements PeerListener.Handshakes {
     private final PausedGroups paused;
     private final NewReplicaVotes newReplicas;
     private final Executor blockingExecutor;
-    private final GroupCallQueues appends;
-    private final GroupCallQueues installations;
+    /** Orders the appends and snapshot installations of each group. */
+    private final GroupCallQueues queues;
+    /**
+     * The number of each replica's appends that Ratis has accepted and not answered. These may still advance the commit
+     * index. The keys are weak, because a replica that closes never answers its appends.
+     */
+    private final Map<RaftServer.Division, AtomicInteger> appendsInFlight =
+            new MapMaker().weakKeys().makeMap();
+
     private final LeaderConfirmations leaders;
     private final ThrottledLog invalid = new ThrottledLog(LOG::warn);
 
@@ -74,8 +84,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         this.paused = paused;
         this.newReplicas = newReplicas;
         this.blockingExecutor = blockingExecutor;
-        this.appends = new GroupCallQueues(blockingExecutor);
-        this.installations = new GroupCallQueues(blockingExecutor);
+        this.queues = new GroupCallQueues(blockingExecutor);
         this.leaders = new LeaderConfirmations(server, paused, ElectionTimers.create()::postpone);
     }
 
@@ -192,24 +201,32 @@ final class PeerCalls implements PeerListener.Handshakes {
         DivisionInfo replica = admit(caller, append.getServerRequest());
         RaftMessages.check(append, replica.getCurrentTerm());
         RaftGroupId group = groupOf(append.getServerRequest());
-        boolean queues =
+        boolean inline =
                 (replica.isFollower() || replica.isListener()) && replica.getCurrentTerm() == append.getLeaderTerm();
-        return queues
-                ? appends.runOrEnqueue(group, () -> appendNow(group, append))
-                : appends.add(group, () -> appendNow(group, append));
+        return inline
+                ? queues.runOrEnqueue(group, () -> appendNow(group, append))
+                : queues.add(group, () -> appendNow(group, append));
     }
 
     private CompletableFuture<AppendEntriesReplyProto> appendNow(RaftGroupId group, AppendEntriesRequestProto append) {
         try {
             return paused.run(group, () -> {
+                RaftServer.Division replica = server.getDivision(group);
                 if (append.getEntriesCount() > 0) {
-                    ((AppendValidator) server.getDivision(group).getStateMachine()).validate(append);
+                    ((AppendValidator) replica.getStateMachine()).validate(append);
                 }
-                return server.appendEntriesAsync(append);
+                CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(append);
+                AtomicInteger inFlight = appendsInFlight(replica);
+                inFlight.incrementAndGet();
+                return reply.whenComplete((result, failure) -> inFlight.decrementAndGet());
             });
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    private AtomicInteger appendsInFlight(RaftServer.Division replica) {
+        return appendsInFlight.computeIfAbsent(replica, absent -> new AtomicInteger());
     }
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
@@ -240,13 +257,13 @@ final class PeerCalls implements PeerListener.Handshakes {
 
     /**
      * Runs a group's snapshot installations sequentially, because a leader may retry while its first request is still
-     * running.
+     * running. No append of the group starts meanwhile.
      */
     private CompletableFuture<InstallSnapshotReplyProto> install(Handshake caller, InstallSnapshotRequestProto request)
             throws IOException {
         admit(caller, request.getServerRequest());
         RaftGroupId group = groupOf(request.getServerRequest());
-        return installations.add(group, () -> {
+        return queues.add(group, () -> {
             try {
                 return CompletableFuture.completedFuture(paused.run(group, () -> installNow(caller, request)));
             } catch (IOException e) {
@@ -272,10 +289,14 @@ final class PeerCalls implements PeerListener.Handshakes {
      * 3.3.0 stores the configuration both when it installs a snapshot and when it applies such an entry. The two
      * threads would write the same temporary file without a lock.
      */
-    private static void requireNoConfigurationToApply(RaftServer.Division replica) throws ServerNotReadyException {
+    private void requireNoConfigurationToApply(RaftServer.Division replica) throws ServerNotReadyException {
+        // Look at the appends first, because one that has ended has advanced the commit index before.
+        boolean mayCommit = appendsInFlight(replica).get() > 0;
         long applied = replica.getInfo().getLastAppliedIndex();
         if (replica.getRaftConf().getLogEntryIndex() > applied
-                && (replica.getInfo().isLeader() || replica.getRaftLog().getLastCommittedIndex() > applied)) {
+                && (mayCommit
+                        || replica.getInfo().isLeader()
+                        || replica.getRaftLog().getLastCommittedIndex() > applied)) {
             throw new ServerNotReadyException("the replica has not yet applied its own configuration");
         }
     }

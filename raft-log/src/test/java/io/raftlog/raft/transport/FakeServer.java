@@ -7,7 +7,9 @@ import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -86,17 +88,22 @@ final class FakeServer {
             RaftConfiguration members,
             Predicate<RaftGroupId> closing,
             LongSupplier commitIndex,
+            Appending appending,
             Installing installing) {
+        Map<RaftGroupId, RaftServer.Division> divisions = new ConcurrentHashMap<>();
         return proxy(RaftServer.class, (proxy, method, args) -> switch (method.getName()) {
-            case "getDivision" -> {
-                DivisionInfo info = info(0, false, closing.test((RaftGroupId) args[0]));
-                yield proxy(RaftServer.Division.class, (division, called, none) -> switch (called.getName()) {
-                    case "getInfo" -> info;
-                    case "getRaftLog" -> proxy(RaftLog.class, (log, getter, no) -> commitIndex.getAsLong());
-                    default -> members;
-                });
-            }
+            case "getDivision" ->
+                divisions.computeIfAbsent(
+                        (RaftGroupId) args[0],
+                        group ->
+                                proxy(RaftServer.Division.class, (division, called, none) -> switch (called.getName()) {
+                                    case "getInfo" -> info(0, false, closing.test(group));
+                                    case "getRaftLog" ->
+                                        proxy(RaftLog.class, (log, getter, no) -> commitIndex.getAsLong());
+                                    default -> members;
+                                }));
             case "getId" -> ID;
+            case "appendEntriesAsync" -> appending.append((AppendEntriesRequestProto) args[0]);
             case "installSnapshot" -> installing.install((InstallSnapshotRequestProto) args[0]);
             default -> throw new UnsupportedOperationException(method.getName());
         });

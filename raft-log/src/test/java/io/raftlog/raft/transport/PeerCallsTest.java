@@ -57,6 +57,7 @@ class PeerCallsTest {
     private final Set<RaftGroupId> closing = ConcurrentHashMap.newKeySet();
     private final Set<RaftGroupId> stopping = ConcurrentHashMap.newKeySet();
     private final AtomicLong commitIndex = new AtomicLong(-1);
+    private final CompletableFuture<AppendEntriesReplyProto> appendReply = new CompletableFuture<>();
     private final CountDownLatch begun = new CountDownLatch(1);
     private final CountDownLatch electionStops = new CountDownLatch(1);
     private final RaftServer server = FakeServer.of(TERM, candidates::contains, closing::contains, this::append);
@@ -197,7 +198,8 @@ class PeerCallsTest {
 
     @Test
     void aSnapshotsConfigurationIsRefusedWhileAnEarlierOneIsBeingApplied() throws Exception {
-        var request = InstallSnapshotRequestProto.parseFrom(install(RaftGroupId.randomId(), 1)).toBuilder();
+        RaftGroupId group = RaftGroupId.randomId();
+        var request = InstallSnapshotRequestProto.parseFrom(install(group, 1)).toBuilder();
         request.getLastRaftConfigurationLogEntryProtoBuilder()
                 .setIndex(5)
                 .getConfigurationEntryBuilder()
@@ -214,13 +216,23 @@ class PeerCallsTest {
         // An uncommitted configuration must not block the snapshot, because it may never be applied.
         assertThat(installing.handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, payload))
                 .succeedsWithin(DEADLINE);
+
+        // An append commits it only after its write, which may end at any time.
+        installing.handle(FakeServer.CALLER, FrameKind.APPEND, append(group, 2).toByteString());
+        assertThat(installing.handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, payload))
+                .failsWithin(DEADLINE)
+                .withThrowableThat()
+                .withCauseInstanceOf(ServerNotReadyException.class);
+        appendReply.complete(AppendEntriesReplyProto.getDefaultInstance());
+        assertThat(installing.handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, payload))
+                .succeedsWithin(DEADLINE);
         commitIndex.set(0);
 
         assertThat(installing.handle(FakeServer.CALLER, FrameKind.INSTALL_SNAPSHOT, payload))
                 .failsWithin(DEADLINE)
                 .withThrowableThat()
                 .withCauseInstanceOf(ServerNotReadyException.class);
-        assertThat(installed).hasSize(1);
+        assertThat(installed).hasSize(2);
     }
 
     private PeerCalls installing(Executor executor) {
@@ -229,6 +241,7 @@ class PeerCallsTest {
                         LogProtoUtils.toRaftConfiguration(CONFIGURATION),
                         closing::contains,
                         commitIndex::get,
+                        append -> appendReply,
                         request -> {
                             installed.add(request.getServerRequest().getCallId());
                             return InstallSnapshotReplyProto.getDefaultInstance();
