@@ -58,9 +58,9 @@ public enum FaultKind {
     CLOCK("clock", Requirement.CLOCKS),
     /** A network partition between a whole rack and the other nodes. */
     ISOLATE_RACK("isolate-rack", Requirement.RACKS),
-    /** Kills a node, and leaves it away until the cluster has created its replicas elsewhere. */
+    /** Kills a node, and keeps it down until the cluster has created its replicas elsewhere. */
     NODE_GONE("node-gone", Requirement.SPARE_NODE),
-    /** Like {@link #NODE_GONE}, for the leader of the metadata group. */
+    /** Like {@link #NODE_GONE}, for the leader of the metadata group, which must also be replaced as a voter. */
     VOTER_GONE("voter-gone", Requirement.SPARE_NODE),
     /** Moves a replica from one node to another. */
     MOVE("move", Requirement.SPARE_NODE);

@@ -1,11 +1,13 @@
 package io.raftlog.fault;
 
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ChangeMode;
-import io.raftlog.client.admin.Placement;
+import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.PlacementDescription.State;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -18,7 +20,8 @@ import java.util.function.Predicate;
  * Kills a node, and waits until the cluster has created its replicas elsewhere without an operator. Healing starts the
  * node and rebalances, so that later faults find replicas on it. The nodes need the settings {@link #CONFIG}.
  *
- * @param kind {@link FaultKind#NODE_GONE} or {@link FaultKind#VOTER_GONE}, which differ only in the choice of the node
+ * @param kind {@link FaultKind#NODE_GONE}, or {@link FaultKind#VOTER_GONE}, which also waits until the node has been
+ *     replaced as a voter of the metadata group
  * @param wiped whether a machine with an empty disk takes the node's place; otherwise it returns with its old data
  */
 public record GoneNode(FaultKind kind, int node, boolean wiped) implements NodeFault {
@@ -35,10 +38,28 @@ public record GoneNode(FaultKind kind, int node, boolean wiped) implements NodeF
         } else {
             testbed.kill(node);
         }
-        await(testbed, "have all its replicas created elsewhere", Placement::describe, placement -> {
-            PlacementDescription.Member gone = member(placement);
-            return gone.state() == State.DOWN && gone.replicas() == 0;
-        });
+        await(
+                testbed,
+                "have all its replicas created elsewhere",
+                admin -> admin.placement().describe(),
+                placement -> {
+                    PlacementDescription.Member gone = member(placement);
+                    return gone.state() == State.DOWN && gone.replicas() == 0;
+                });
+        if (kind == FaultKind.VOTER_GONE) {
+            await(testbed, "get replaced as a voter", Admin::describeCluster, this::isReplacedAsVoter);
+        }
+    }
+
+    /** Whether another node votes in this node's place. If all nodes vote, as five do, there is none to wait for. */
+    boolean isReplacedAsVoter(ClusterDescription cluster) {
+        List<Integer> voters = cluster.nodes().stream()
+                .filter(ClusterDescription.Node::voter)
+                .map(ClusterDescription.Node::nodeId)
+                .toList();
+        // The number is even during the change, and if the node was dropped without a replacement.
+        return voters.size() % 2 == 1
+                && (!voters.contains(node) || voters.size() == cluster.nodes().size());
     }
 
     @Override
@@ -47,9 +68,9 @@ public record GoneNode(FaultKind kind, int node, boolean wiped) implements NodeF
         await(
                 testbed,
                 "become active",
-                Placement::describe,
+                admin -> admin.placement().describe(),
                 placement -> member(placement).state() == State.ACTIVE);
-        await(testbed, "get a plan for its share", placement -> placement.evenOut(ChangeMode.APPLY), moves -> true);
+        await(testbed, "get a plan for its share", admin -> admin.placement().evenOut(ChangeMode.APPLY), moves -> true);
     }
 
     private PlacementDescription.Member member(PlacementDescription placement) {
@@ -61,13 +82,13 @@ public record GoneNode(FaultKind kind, int node, boolean wiped) implements NodeF
 
     /** Repeats a request until its response passes the test. A request may fail, because leaders change meanwhile. */
     private <T> void await(
-            Testbed testbed, String what, Function<Placement, CompletableFuture<T>> request, Predicate<T> done) {
+            Testbed testbed, String what, Function<Admin, CompletableFuture<T>> request, Predicate<T> done) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         Object last = "no response";
         try (RaftlogClient client = RaftlogClient.connect(testbed.cluster().clientConfig())) {
             while (System.nanoTime() - deadline < 0) {
                 try {
-                    T response = request.apply(client.admin().placement()).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+                    T response = request.apply(client.admin()).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                     if (done.test(response)) {
                         return;
                     }
