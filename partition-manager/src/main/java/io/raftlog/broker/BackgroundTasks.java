@@ -166,7 +166,8 @@ final class BackgroundTasks implements AutoCloseable {
                         .find(partition)
                         .map(LeaderAndEpoch::nodeId)
                         .orElse(nodeId),
-                node.clock());
+                node.clock(),
+                System::nanoTime);
         node.notices().add(repair::notices);
         PlannerTask planner = new PlannerTask(
                 () -> consensus.metadata().leaderId() == nodeId, images::latest, repair, consensus.reports());

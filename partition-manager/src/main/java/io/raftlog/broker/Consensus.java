@@ -101,7 +101,7 @@ record Consensus(
                         .add(new FeedReceiver(
                                 config.nodeId(), port, images, known, liveness::suspects, System::nanoTime)),
                 MetadataGroup.TIMEOUT);
-        var voters = new VoterQueries(config.nodeId(), metadata, liveness::mayLead);
+        var voters = new VoterQueries(config.nodeId(), metadata, liveness::mayLead, System::nanoTime);
         node.resources().add(voters.serve());
         var feed = new FeedSender(
                 () -> Optional.ofNullable(machine.get()).filter(open -> metadata.hasVoter(config.nodeId())),

@@ -20,10 +20,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 
 /**
  * Asks and tells other nodes who votes in the metadata group. The leader also tells a node whether it should vote, and
- * learns from the queries how far its observers are.
+ * tracks the lag of observers from their queries.
  *
  * <p>Thread-safe.
  */
@@ -35,28 +36,33 @@ public final class VoterQueries {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** Kafka's controller lists an observer for as long after its last fetch. */
+    /** Kafka's controller also lists an observer for this long after its last fetch. */
     private static final Duration OBSERVER_EXPIRY = Duration.ofMinutes(5);
 
     private record Progress(long index, long atNanos) {
-        Duration age() {
-            return Duration.ofNanos(System.nanoTime() - atNanos);
+        Duration age(long nowNanos) {
+            return Duration.ofNanos(nowNanos - atNanos);
         }
     }
 
     private final int nodeId;
     private final HostedMetadataGroup group;
     private final IntPredicate available;
+    private final LongSupplier nanoTime;
     private final PeerPort port;
 
     /** The last query of each registered node. */
     private final Map<Integer, Progress> progress = new ConcurrentHashMap<>();
 
-    /** @param available whether a node runs and may become a voter */
-    public VoterQueries(int nodeId, HostedMetadataGroup group, IntPredicate available) {
+    /**
+     * @param available whether a node runs and may become a voter
+     * @param nanoTime a monotonic clock
+     */
+    public VoterQueries(int nodeId, HostedMetadataGroup group, IntPredicate available, LongSupplier nanoTime) {
         this.nodeId = nodeId;
         this.group = group;
         this.available = available;
+        this.nanoTime = nanoTime;
         this.port = group.host().peers().port();
     }
 
@@ -67,7 +73,7 @@ public final class VoterQueries {
     private VoterView describe(VoterQuery query) {
         MetadataImage image = group.images().latest();
         int caller = query.getNodeId();
-        progress.put(caller, new Progress(Math.max(-1, query.getIndex()), System.nanoTime()));
+        progress.put(caller, new Progress(Math.max(-1, query.getIndex()), nanoTime.getAsLong()));
         progress.keySet().retainAll(image.nodes().keySet());
         return ownView(image, caller)
                 .orElseGet(() -> group.known().view().toBuilder().clearSettled().clearWanted())
@@ -107,13 +113,14 @@ public final class VoterQueries {
     /** Returns the progress of the nodes that have recently asked this node, relative to the given commit index. */
     public List<RaftGroupStatus.Follower> observers(long commitIndex) {
         Set<Integer> registered = group.images().latest().nodes().keySet();
+        long now = nanoTime.getAsLong();
         return progress.entrySet().stream()
                 .filter(node -> registered.contains(node.getKey())
-                        && node.getValue().age().compareTo(OBSERVER_EXPIRY) < 0)
+                        && node.getValue().age(now).compareTo(OBSERVER_EXPIRY) < 0)
                 .map(node -> new RaftGroupStatus.Follower(
                         node.getKey(),
                         Math.max(0, commitIndex - node.getValue().index()),
-                        node.getValue().age().toMillis()))
+                        node.getValue().age(now).toMillis()))
                 .toList();
     }
 

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ public final class RepairLoop {
     private final Supplier<Set<Integer>> voters;
     private final ToIntFunction<PartitionId> leaders;
     private final InstantSource clusterClock;
+    private final LongSupplier nanoTime;
 
     /** Null while this node does not lead. */
     private @Nullable RepairController controller;
@@ -51,18 +53,21 @@ public final class RepairLoop {
     /**
      * @param voters the voters of the metadata group
      * @param leaders the leader of a partition; 0 if unknown
+     * @param nanoTime a monotonic clock
      */
     public RepairLoop(
             RepairSettings settings,
             NodeReports source,
             Supplier<Set<Integer>> voters,
             ToIntFunction<PartitionId> leaders,
-            InstantSource clusterClock) {
+            InstantSource clusterClock,
+            LongSupplier nanoTime) {
         this.settings = settings;
         this.source = source;
         this.voters = voters;
         this.leaders = leaders;
         this.clusterClock = clusterClock;
+        this.nanoTime = nanoTime;
     }
 
     /** Decides once, as the metadata leader. Blocks for up to two seconds if reports are due. */
@@ -141,7 +146,7 @@ public final class RepairLoop {
         }
     }
 
-    private static long nowMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    private long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong());
     }
 }
