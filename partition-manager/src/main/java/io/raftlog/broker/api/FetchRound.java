@@ -184,8 +184,7 @@ final class FetchRound {
         var error = (FetchResult.Refused) result;
         if (target.offset() > error.highWatermark()) {
             // The consumer comes from the leader, which is a little ahead. It is sent back only if the fetch ends
-            // before
-            // this replica has caught up.
+            // before this replica has caught up.
             changes.add(() -> partition.readableAsFollower(target.offset() - 1, Isolation.READ_UNCOMMITTED));
         } else {
             urgent = true;

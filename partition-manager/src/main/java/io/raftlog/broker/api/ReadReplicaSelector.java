@@ -130,7 +130,7 @@ public final class ReadReplicaSelector {
         if (rack.contains(nodeId, image)) {
             return Selection.LEADER;
         }
-        for (int follower : replicas(id, image)) {
+        for (int follower : image.replicas(id)) {
             if (rack.contains(follower, image)
                     && !suspected.test(follower)
                     && rack.reachable().test(follower)) {
@@ -143,13 +143,6 @@ public final class ReadReplicaSelector {
             }
         }
         return Selection.LEADER;
-    }
-
-    private static List<Integer> replicas(PartitionId id, MetadataImage image) {
-        return image.topic(id.topicId())
-                .filter(topic -> topic.hasPartition(id.partition()))
-                .map(topic -> topic.partitions().get(id.partition()).replicas())
-                .orElse(List.of());
     }
 
     private Lease need(Key key) {
@@ -219,7 +212,7 @@ public final class ReadReplicaSelector {
     /**
      * Requires of the follower the records that were committed at the previous offer. So lag is measured in time, as
      * in Kafka, and a distant follower of a busy partition qualifies. Empty if the follower does not vote, as while it
-     * is being filled or after its removal.
+     * catches up or after its removal.
      */
     private Optional<Offer> nextOffer(Lease lease, PartitionReplica.Status status) {
         Optional<Follower> voter = status.followers().stream()
