@@ -17,9 +17,9 @@ import java.util.stream.Stream;
  * a recovery, no incoming or outgoing:    RECOVERING, RECREATING or SHRINKING → done
  * </pre>
  *
- * <p>The metadata leader starts a QUEUED step. The group's leader executes ADDING, REVERTING and REMOVING, and reports each when it is committed in the group.
- * The node whose replica is rebuilt executes WIPING. Every step is idempotent and may be reported twice, so a new
- * leader can continue at any point. Immutable.
+ * <p>The metadata leader starts a QUEUED step. The group's leader executes ADDING, REVERTING and REMOVING, and
+ * reports each when it is committed in the group. The node whose replica is rebuilt executes WIPING. Every step is
+ * idempotent and may be reported twice, so a new leader can continue at any point. Immutable.
  *
  * @param target the final replica nodes; the first is the preferred leader
  * @param term in a recovery, the term in which the group continues
@@ -69,7 +69,7 @@ public record Reassignment(
         REQUESTED,
         /** The outgoing node is being drained or removed. */
         DRAIN,
-        /** The outgoing node has stayed away for too long. */
+        /** The outgoing node has been silent for {@code node.down.after.ms}. */
         NODE_DOWN,
         /** The partition has fewer replicas than its replication factor. */
         REPLENISH,
@@ -128,9 +128,8 @@ public record Reassignment(
         return phase == Phase.QUEUED && (reason.isRepair() || reason == Reason.BALANCE);
     }
 
-    /** The same reassignment with another reason. */
-    Reassignment because(Reason why) {
-        return new Reassignment(partition, target, incoming, outgoing, phase, term, obsolete, why);
+    Reassignment withReason(Reason changed) {
+        return new Reassignment(partition, target, incoming, outgoing, phase, term, obsolete, changed);
     }
 
     /** The same reassignment in another phase. */

@@ -3,7 +3,7 @@ package io.raftlog.metadata;
 import io.raftlog.metadata.v1.Maintenance;
 
 /**
- * Applies the commands that mark nodes as down or up, and those with which operators hold repairs back. The metadata
+ * Applies the commands that mark nodes as down or up, and those with which operators suspend repairs. The metadata
  * leader proposes the first kind from an image that may be outdated, so a command that no longer fits has no effect.
  *
  * <p>An instance handles a single command.

@@ -5,7 +5,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What operators have told the cluster to hold back.
+ * The operators' overrides of automatic repair: maintenance windows, and the pause of moves.
  *
  * <p>Immutable.
  *

@@ -36,7 +36,7 @@ final class ReplicaMoves {
                     .findFirst()
                     .orElse(incoming.get(0));
             int from = inRackOf(to, outgoing).orElse(outgoing.get(0));
-            reassign(new Reassignment(partition, target, to, from, Reassignment.Phase.QUEUED).because(reason));
+            reassign(new Reassignment(partition, target, to, from, Reassignment.Phase.QUEUED).withReason(reason));
             return;
         }
         if (outgoing.isEmpty() && !current.equals(target)) {
@@ -68,7 +68,7 @@ final class ReplicaMoves {
         if (target.size() > move.from().size()) {
             int incoming = target.get(target.size() - 1);
             reassign(new Reassignment(partition, target, incoming, Reassignment.NO_NODE, Reassignment.Phase.QUEUED)
-                    .because(move.reason()));
+                    .withReason(move.reason()));
         } else {
             towards(partition, target, move.reason());
         }
@@ -134,7 +134,7 @@ final class ReplicaMoves {
     /** Starts to rebuild a replica in place, as a reassignment from its node to the same node. */
     void rebuild(PartitionId partition, int nodeId) {
         reassign(new Reassignment(partition, draft.replicas(partition), nodeId, nodeId, Reassignment.Phase.REMOVING)
-                .because(Reassignment.Reason.REBUILD));
+                .withReason(Reassignment.Reason.REBUILD));
     }
 
     /**

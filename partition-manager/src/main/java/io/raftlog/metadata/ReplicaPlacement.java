@@ -29,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Deterministic: the same topics and nodes give the same assignment. An instance is used for a single command.
  */
 public final class ReplicaPlacement {
-    /** With how many others a node should share partitions. */
-    public static final int PARTNERS = 20;
+    /**
+     * The target for a node's scatter width: the number of its partners, the other nodes with which it shares partitions
+     * (Cidon et al., "Copysets", USENIX ATC 2013).
+     */
+    public static final int SCATTER_WIDTH = 20;
 
-    private static final int NEIGHBORS = PARTNERS / 2;
+    private static final int NEIGHBORS = SCATTER_WIDTH / 2;
 
     private static final class Load {
         private final RegisteredNode node;
@@ -201,7 +204,7 @@ public final class ReplicaPlacement {
     private Load next(List<Load> picked) {
         if (!picked.isEmpty()) {
             Load first = picked.get(0);
-            int offset = scramble(first.replicas * (first.position + 1) * picked.size()) % neighbors;
+            int offset = hash(first.replicas * (first.position + 1) * picked.size()) % neighbors;
             Load near = best(picked, first.position + 1, neighbors, offset);
             if (near != null && !near.isFull() && inRack[near.rack] <= picked.size() / inRack.length) {
                 return near;
@@ -211,7 +214,7 @@ public final class ReplicaPlacement {
     }
 
     /** Fibonacci hashing, to 16 bits. */
-    private static int scramble(int value) {
+    private static int hash(int value) {
         return (value * 0x9E3779B9) >>> 16;
     }
 

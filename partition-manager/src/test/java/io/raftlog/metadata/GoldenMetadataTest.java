@@ -175,7 +175,8 @@ class GoldenMetadataTest {
         var queued = new Reassignment(PARTITION, List.of(1, 2, 4), 4, 3, Reassignment.Phase.QUEUED);
         commands.put(
                 "start-moves",
-                Commands.startMoves(List.of(queued.because(planned.reason()))).get(0));
+                Commands.startMoves(List.of(queued.withReason(planned.reason())))
+                        .get(0));
         commands.put("cancel-move", Commands.cancelMove(PARTITION));
         commands.put("rebuild-replica", Commands.rebuildReplica(PARTITION, 2));
         for (Reassignment.Phase phase : Reassignment.Phase.values()) {

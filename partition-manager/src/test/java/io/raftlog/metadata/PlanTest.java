@@ -33,7 +33,7 @@ class PlanTest {
             assertThat(cluster.spread(cluster.create(partitions, 3))).isLessThanOrEqualTo(2);
         }
 
-        assertThat(cluster.partners().getMax()).isLessThanOrEqualTo(ReplicaPlacement.PARTNERS);
+        assertThat(cluster.partners().getMax()).isLessThanOrEqualTo(ReplicaPlacement.SCATTER_WIDTH);
         assertThat(cluster.partners().getAverage()).isGreaterThan(15);
         assertThat(cluster.spread(cluster.image()::replicasOn)).isLessThanOrEqualTo(3);
         assertThat(cluster.spread(cluster.image()::leadersOn)).isLessThanOrEqualTo(4);
@@ -48,7 +48,7 @@ class PlanTest {
         cluster.finish(silent(7));
         cluster.add(1).rebalance(PlanInputs.NONE);
 
-        assertThat(cluster.partners().getAverage()).isLessThan(1.5 * ReplicaPlacement.PARTNERS);
+        assertThat(cluster.partners().getAverage()).isLessThan(1.5 * ReplicaPlacement.SCATTER_WIDTH);
     }
 
     @Test

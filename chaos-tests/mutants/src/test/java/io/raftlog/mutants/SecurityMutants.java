@@ -8,7 +8,7 @@ import static io.raftlog.mutants.TestModule.RAFT_LOG;
 
 import java.util.List;
 
-/** Mutants that let somebody in who does not belong. */
+/** Mutants that bypass authentication or authorization. */
 final class SecurityMutants {
     private static final String LOGIN = "io.raftlog.broker.login.";
     private static final String ACCESS = "io.raftlog.broker.access.";
@@ -18,7 +18,7 @@ final class SecurityMutants {
     static final List<Mutant> ALL = List.of(
             new Mutant(
                     "M31",
-                    "an ACL that denies does not win over one that allows",
+                    "a DENY ACL does not take precedence over an ALLOW ACL",
                     List.of(in(ACCESS + "AclIndex", "deciding")
                             .calls("io.raftlog.model.Acl", "denies")
                             .isLeftOut()),
@@ -42,7 +42,7 @@ final class SecurityMutants {
                             NOT_REFUSED)),
             new Mutant(
                     "M33",
-                    "a token without an audience is accepted",
+                    "a JWT without an audience claim is accepted",
                     List.of(in(LOGIN + "Tokens", "claims")
                             .calls("org.jose4j.jwt.consumer.JwtConsumerBuilder", "setExpectedAudience")
                             .becomes(LOGIN + "LoginBugs#optionalAudience")),
@@ -61,7 +61,7 @@ final class SecurityMutants {
                     raftPort("onlyTheCertificateOfTheNodeThatIsClaimedOpensThePort", NOT_REFUSED)),
             new Mutant(
                     "M35",
-                    "a connection to the Raft port outlives the CA of its certificate",
+                    "a connection to the Raft port stays open after its CA is no longer trusted",
                     List.of(in(TRANSPORT + "PeerTls", "trackEncrypted").whole().isLeftOut()),
                     raftPort(
                             "newConnectionsWorkInEachStageOfARotationAndOldOnesUntilTheirCaIsRemoved",

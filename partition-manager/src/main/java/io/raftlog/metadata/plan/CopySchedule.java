@@ -22,7 +22,7 @@ public final class CopySchedule {
     private static final long MAX_SENDING_BYTES = 2L << 30;
     /** The least that a copy counts, because even an empty one opens a Raft group and changes its members. */
     private static final long MIN_COPY_BYTES = 128L << 20;
-    /** The most that a copy counts, so that one huge replica does not block its nodes. An unknown size counts so. */
+    /** The most that a copy counts, so that one huge replica does not block its nodes. Also used for unknown sizes. */
     private static final long MAX_COPY_BYTES = 512L << 20;
 
     /** @param live how many replicas respond if some are missing, and otherwise {@link Integer#MAX_VALUE} */

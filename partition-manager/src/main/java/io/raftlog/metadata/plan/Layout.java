@@ -42,7 +42,7 @@ final class Layout {
 
     static final class Node {
         final int id;
-        /** The node's number among all nodes, from 0. */
+        /** The node's index in arrays of all nodes. */
         final int index;
 
         final String rack;
@@ -141,9 +141,9 @@ final class Layout {
             return count;
         }
 
-        /** Like {@link #newPartners}, but 0 while {@code incoming} has fewer partners than it should have. */
+        /** Like {@link #newPartners}, but 0 while {@code incoming} is below the target scatter width. */
         int excessPartners(@Nullable Node outgoing, Node incoming) {
-            return incoming.partners < ReplicaPlacement.PARTNERS ? 0 : newPartners(outgoing, incoming);
+            return incoming.partners < ReplicaPlacement.SCATTER_WIDTH ? 0 : newPartners(outgoing, incoming);
         }
 
         List<Integer> target() {
@@ -196,14 +196,14 @@ final class Layout {
 
     /**
      * Returns the best node for a new replica; empty if none can take it. Racks come first. Among the nodes that are
-     * below their shares of the topic and of all replicas, those come first that get no more partners than they should.
+     * below their fair shares of the topic and of all replicas, those come first that keep within the scatter width.
      *
      * @param outgoing the node whose replica is replaced; null for an additional replica
      */
     Optional<Node> receiver(Partition partition, @Nullable Node outgoing, Predicate<Node> eligible) {
         boolean leads = partition.leader() == outgoing;
-        double topicShare = share(node -> node.replicasOf(partition.topicId()));
-        double share = share(node -> node.replicas) * (1 + REPLICAS_TOLERANCE);
+        double topicShare = fairShare(node -> node.replicasOf(partition.topicId()));
+        double share = fairShare(node -> node.replicas) * (1 + REPLICAS_TOLERANCE);
         return nodes.values().stream()
                 .filter(node -> node.mayReceive(partition) && eligible.test(node))
                 .min(Comparator.comparingInt((Node node) -> partition.replicasIn(node.rack, outgoing))
@@ -218,7 +218,7 @@ final class Layout {
     }
 
     /** What each node that stays would have of a count, if it were spread evenly. */
-    private double share(ToIntFunction<Node> count) {
+    private double fairShare(ToIntFunction<Node> count) {
         return (double) nodes.values().stream().mapToInt(count).sum()
                 / nodes.values().stream().filter(node -> node.stays).count();
     }

@@ -15,7 +15,7 @@ import java.util.function.ToIntFunction;
  *     or less receives nothing, and one that is not listed has no limit
  * @param sizes the bytes of one replica of each partition, as far as they are known
  * @param leaders the current leader of a partition; 0 if unknown
- * @param networkFault whether so many nodes are silent that the cluster must start no move of its own accord
+ * @param networkFault whether so many nodes are silent that the cluster must start no automatic move
  */
 public record PlanInputs(
         Set<Integer> silent,

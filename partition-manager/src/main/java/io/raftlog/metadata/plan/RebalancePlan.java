@@ -78,8 +78,8 @@ public final class RebalancePlan {
         while (changed) {
             changed = spreadOverRacks();
             changed |= balanceTopics();
-            changed |= level(node -> node.replicas, 2, this::moveAnyReplica);
-            changed |= level(node -> node.bytes, bytesGap(), this::swap);
+            changed |= equalize(node -> node.replicas, 2, this::moveAnyReplica);
+            changed |= equalize(node -> node.bytes, bytesGap(), this::swap);
         }
         changed = true;
         while (changed) {
@@ -116,7 +116,7 @@ public final class RebalancePlan {
         }
         boolean changed = false;
         for (UUID topicId : topicIds) {
-            changed |= level(node -> node.replicasOf(topicId), 2, (from, to) -> moveReplicaOf(topicId, from, to));
+            changed |= equalize(node -> node.replicasOf(topicId), 2, (from, to) -> moveReplicaOf(topicId, from, to));
         }
         return changed;
     }
@@ -127,7 +127,7 @@ public final class RebalancePlan {
      *
      * @param shift moves some load from one node to another, or returns false if it cannot
      */
-    private boolean level(ToLongFunction<Node> load, long minGap, BiPredicate<Node, Node> shift) {
+    private boolean equalize(ToLongFunction<Node> load, long minGap, BiPredicate<Node, Node> shift) {
         var stuckPairs = new BitSet();
         boolean changed = false;
         while (shiftOnce(load, minGap, shift, stuckPairs)) {
@@ -159,7 +159,7 @@ public final class RebalancePlan {
         return false;
     }
 
-    /** The least difference is left if it would cost a partner, because {@code ReplicaPlacement} leaves it too. */
+    /** A difference of two is not worth exceeding the scatter width. {@code ReplicaPlacement} tolerates it too. */
     private boolean moveReplicaOf(UUID topicId, Node from, Node to) {
         boolean least = from.replicasOf(topicId) - to.replicasOf(topicId) == 2;
         return moveOneOf(

@@ -274,7 +274,7 @@ public final class Fetcher implements AutoCloseable {
             timeouts = failure.code() == ErrorCode.TIMED_OUT ? timeouts + 1 : 0;
             router.metadata().refreshSoon();
             for (PartitionFetch part : parts.values()) {
-                if (!leavesFollower(part, failure)) {
+                if (!fallBackToLeader(part, failure)) {
                     retryLater(part, part.search.failed(node, failure.leader()));
                 }
             }
@@ -283,8 +283,10 @@ public final class Fetcher implements AutoCloseable {
         /**
          * Returns the partition to its leader if this node is its read replica. Only the leader's errors are reported,
          * because a follower may be behind or damaged.
+         *
+         * @return false if the partition was already being read from its leader
          */
-        private boolean leavesFollower(PartitionFetch partition, Object reason) {
+        private boolean fallBackToLeader(PartitionFetch partition, Object reason) {
             if (partition.readReplica == null) {
                 return false;
             }
@@ -341,7 +343,7 @@ public final class Fetcher implements AutoCloseable {
             }
             if (checked.violation().isEmpty()) {
                 partition.onValidResponse();
-            } else if (leavesFollower(partition, checked.violation())) {
+            } else if (fallBackToLeader(partition, checked.violation())) {
                 LOG.warn("{}: {} sent {}; fetching it from the leader", partition.name, node, checked.violation());
             } else if (partition.mayRetryInvalid()) {
                 LOG.warn("{}: {} sent {}; fetching it again", partition.name, node, checked.violation());
@@ -356,7 +358,7 @@ public final class Fetcher implements AutoCloseable {
         }
 
         private void refused(PartitionFetch partition, FetchedPartition part, Failure failure) {
-            if (leavesFollower(partition, failure)) {
+            if (fallBackToLeader(partition, failure)) {
                 return;
             }
             switch (failure.code()) {

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the feed of one voter at a time, on a dedicated thread. It changes to the next voter if its source fails, is
- * suspected, has no leader, or lags.
+ * Follows the feed of one voter at a time, on a dedicated thread. It fails over to the next voter if its source fails,
+ * is suspected, has no leader, or lags.
  *
  * <p>Thread-safe.
  */
@@ -36,7 +36,7 @@ public final class FeedReceiver implements AutoCloseable {
     /** The leader counts as unknown if no voter has named it for this long. */
     private static final Duration LEADER_EXPIRY = Duration.ofSeconds(3);
 
-    /** A voter whose disk has stalled still has a leader. It is left if it lags for this long. */
+    /** A voter whose disk has stalled still has a leader. An observer fails over if its source lags for this long. */
     private static final Duration MAX_LAG = Duration.ofSeconds(3);
 
     /** A larger state could not be decoded. */
@@ -99,7 +99,7 @@ public final class FeedReceiver implements AutoCloseable {
         return current == null ? 0 : current.leaderId();
     }
 
-    /** Changes to another voter if the current one is suspected. Must be called periodically. */
+    /** Fails over to another voter if the current one is suspected. Must be called periodically. */
     public void leaveSuspectedSource() {
         Subscription current = subscription;
         if (current != null && sources().stream().noneMatch(voter -> voter.nodeId() == current.source)) {

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The voters of the metadata group, as other nodes have named them. An observer keeps their addresses in a file,
+ * The voters of the metadata group, as reported by other nodes. An observer keeps their addresses in a file,
  * because it starts without metadata, and the nodes in {@code cluster.nodes} may be gone by then.
  *
  * <p>Thread-safe.
@@ -49,7 +49,7 @@ public final class KnownVoters {
         return view.getVotersList().stream().map(Generation::member).toList();
     }
 
-    /** Takes over a view, unless it is older than the current one. */
+    /** Adopts a view, unless it is older than the current one. */
     public synchronized void learn(VoterView view) {
         if (view.getVotersCount() > 0 && view.getIndex() >= learnt.view().getIndex()) {
             learnt = new Learnt(view, membersOf(view));

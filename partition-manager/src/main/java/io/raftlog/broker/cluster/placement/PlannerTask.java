@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Runs the {@link RepairController} and the {@link Planner} on the metadata leader, and proposes their commands. It keeps no plan between two runs, so a
- * new leader continues where the previous one stopped.
+ * Runs the {@link RepairController} and the {@link Planner} on the metadata leader, and proposes their commands. It
+ * keeps no plan between two runs, so a new leader continues where the previous one stopped.
  *
  * <p>Confined to one thread.
  */

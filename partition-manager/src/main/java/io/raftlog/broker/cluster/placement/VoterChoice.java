@@ -27,7 +27,7 @@ final class VoterChoice {
 
     private VoterChoice() {}
 
-    /** Extends a test by heartbeats to founding nodes that have not registered, which only Raft's leader hears. */
+    /** Extends the failure detector's predicate to unregistered founding nodes, which only Raft's leader hears. */
     static IntPredicate available(MetadataImage image, RaftGroupStatus leader, IntPredicate registered) {
         return id -> image.node(id).isPresent()
                 ? registered.test(id)
@@ -84,9 +84,9 @@ final class VoterChoice {
     private static boolean racksFavorThree(MetadataImage image) {
         Map<String, Integer> inRack = new HashMap<>();
         image.nodes().keySet().forEach(id -> inRack.merge(image.rackOf(id), 1, Integer::sum));
-        int withoutMajorityInRack = inRack.values().stream()
+        int maxVotersWithoutRackMajority = inRack.values().stream()
                 .mapToInt(count -> Math.min(count, MAX_VOTERS / 2))
                 .sum();
-        return inRack.size() >= MIN_VOTERS && withoutMajorityInRack < MAX_VOTERS;
+        return inRack.size() >= MIN_VOTERS && maxVotersWithoutRackMajority < MAX_VOTERS;
     }
 }

@@ -37,11 +37,11 @@ public final class RepairController {
     /** A node that was down must be ready for this fraction of {@code node.down.after.ms}: a minute by default. */
     private static final int RETURN_DIVISOR = 15;
 
-    /** Nodes are uneven if the fullest and the emptiest differ by more than this share of the mean. */
+    /** The cluster is imbalanced if the most and the least loaded node differ by more than this share of the mean. */
     private static final double TOLERANCE = 0.1;
 
     /** A smaller difference in bytes is not worth a copy, however small the nodes are. */
-    private static final long MIN_UNEVEN_BYTES = 1L << 30;
+    private static final long MIN_IMBALANCE_BYTES = 1L << 30;
 
     /** A search for stalled moves visits all partitions, so it runs only after this long without a copy. */
     private static final long STALL_CHECK_INTERVAL_MS = 30_000;
@@ -79,9 +79,10 @@ public final class RepairController {
     /** When the balance was last checked, or something prevented a check. */
     private long unsettledAtMs;
 
-    /** When the next search for stalled moves is due, and how many partitions the last one found. */
+    /** When the next search for stalled moves is due. */
     private long stallCheckAtMs;
 
+    /** How many partitions the last search found. */
     private long stalled;
 
     RepairController(RepairSettings settings, long nowMs) {
@@ -125,7 +126,7 @@ public final class RepairController {
                 new ArrayList<>());
         if (image.level() >= Commands.REPAIR_LEVEL) {
             endMaintenance(membership, seen, decision);
-            followDownNodes(image, seen, decision);
+            markUpOrReport(image, seen, decision);
             markDown(expected, active.size(), fault, seen, decision);
             balance(image, active, seen, decision);
         }
@@ -172,7 +173,7 @@ public final class RepairController {
         }
     }
 
-    /** Describes the silence if it is too wide for independent failures of machines; empty otherwise. */
+    /** Describes the silence if it suggests a correlated failure; empty otherwise. */
     private static Optional<String> networkFault(MetadataImage image, List<Integer> expected, Set<Integer> silent) {
         long missing = expected.stream().filter(silent::contains).count();
         if (missing > 1 && 3 * missing > expected.size()) {
@@ -195,7 +196,7 @@ public final class RepairController {
         });
     }
 
-    private void followDownNodes(MetadataImage image, Observation seen, Decision decision) {
+    private void markUpOrReport(MetadataImage image, Observation seen, Decision decision) {
         for (int nodeId : image.nodes().keySet()) {
             if (image.membership().state(nodeId) != NodeState.DOWN) {
                 continue;
@@ -262,12 +263,11 @@ public final class RepairController {
 
     /** Whether neither the leader nor a majority of the voters has heard the node for this long. */
     private static boolean isSilentFor(long millis, int nodeId, Observation seen) {
+        long agreeing = seen.voters().stream()
+                .filter(voter -> seen.reports().silenceMs(voter, nodeId) >= millis)
+                .count();
         return seen.silenceMs().getOrDefault(nodeId, 0L) >= millis
-                && 2
-                                * seen.voters().stream()
-                                        .filter(voter -> seen.reports().silenceMs(voter, nodeId) >= millis)
-                                        .count()
-                        > seen.voters().size();
+                && 2 * agreeing > seen.voters().size();
     }
 
     private static StatusNotice blocked(String subject, String message, String hint) {
@@ -288,9 +288,9 @@ public final class RepairController {
                 && active.stream()
                         .allMatch(id -> seen.nowMs() - readySinceMs.getOrDefault(id, seen.nowMs()) >= delayMs)) {
             unsettledAtMs = seen.nowMs();
-            if (isUneven(active.stream().mapToLong(image::replicasOn).summaryStatistics(), 1)
-                    || isUneven(
-                            active.stream().mapToLong(seen.reports()::bytesOn).summaryStatistics(), MIN_UNEVEN_BYTES)
+            if (isImbalanced(active.stream().mapToLong(image::replicasOn).summaryStatistics(), 1)
+                    || isImbalanced(
+                            active.stream().mapToLong(seen.reports()::bytesOn).summaryStatistics(), MIN_IMBALANCE_BYTES)
                     || couldUseMoreRacks(image, active)) {
                 decision.commands()
                         .addAll(Commands.planMoves(
@@ -299,7 +299,7 @@ public final class RepairController {
         }
     }
 
-    private static boolean isUneven(LongSummaryStatistics load, long negligible) {
+    private static boolean isImbalanced(LongSummaryStatistics load, long negligible) {
         return load.getCount() > 1
                 && load.getMax() - load.getMin() > Math.max((double) negligible, TOLERANCE * load.getAverage());
     }
