@@ -38,6 +38,13 @@ final class RegistrationRules {
                     "install the version that the other nodes run, see raftlog cluster upgrade");
         }
         if (registered != null && !registered.raftAddress().equals(node.raftAddress())) {
+            if (!registered.directoryId().equals(node.directoryId())) {
+                return refuse(
+                        ErrorCode.CONFIG_BROKEN,
+                        "node id " + node.nodeId() + " is in use by the node at " + registered.raftAddress(),
+                        "start with an unused node.id and an empty data.dir, see raftlog node list; a machine that"
+                                + " replaces node " + node.nodeId() + " needs that node's Raft address");
+            }
             return refuse(
                     ErrorCode.CONFIG_BROKEN,
                     "node " + node.nodeId() + " registered with Raft address " + registered.raftAddress() + ", not "

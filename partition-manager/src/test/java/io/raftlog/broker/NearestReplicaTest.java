@@ -5,13 +5,21 @@ import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.TextFormat;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.AlterAclsRequest;
+import io.raftlog.protocol.v1.AlterQuotaRequest;
 import io.raftlog.protocol.v1.FetchPartition;
 import io.raftlog.protocol.v1.FetchRequest;
+import io.raftlog.protocol.v1.FetchResponse;
 import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
+import io.raftlog.tls.CertifiedKey;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -91,6 +99,48 @@ class NearestReplicaTest {
         }
     }
 
+    @LongRunning("three secured nodes")
+    @Test
+    void aFollowerEnforcesAclsAndQuotas(@TempDir Path folder) throws Exception {
+        try (TestCluster nodes = new TestCluster(folder, 3).secured().withRacks("rack-1", "rack-2", "rack-3")) {
+            nodes.with(TestCluster.STEADY_LEADERS);
+            PartitionId id = nodes.start().createPartition(ORDERS.topic());
+            nodes.append(id, "x".repeat(100_000));
+            TestClient admin = nodes.client(nodes.leaderOf(id));
+            int follower = nodes.leaderOf(id) % 3 + 1;
+            CertifiedKey key = nodes.authority().issueUser("shop", Duration.ofHours(1), Instant.now());
+            try (var shop = TestClient.withKey(nodes.node(follower).address(), nodes.authority(), key)) {
+                // The follower has a lease, because it serves another user.
+                eventually().until(() -> {
+                    fetch(admin, id, follower, false);
+                    return !fetch(nodes.client(follower), id, follower, false)
+                            .getBatches()
+                            .isEmpty();
+                });
+                FetchedPartition refused = fetch(shop, id, follower, false);
+                assertThat(refused.getError().getCode()).isEqualTo(ErrorCode.NOT_AUTHORIZED.id());
+                assertThat(refused.getBatches()).isEmpty();
+
+                admin.security().alterAcls(TextFormat.parse("""
+                        add {principal: "User:shop" host: "*" operation: READ permission_type: ALLOW
+                             resource_type: TOPIC resource_name: "orders" pattern_type: LITERAL}
+                        """, AlterAclsRequest.class));
+                eventually()
+                        .until(() ->
+                                !fetch(shop, id, follower, false).getBatches().isEmpty());
+
+                admin.security()
+                        .alterQuota(TextFormat.parse(
+                                "entity {user: 'shop'} consumer_byte_rate: 10000", AlterQuotaRequest.class));
+                // A throttled fetch gets a response without partitions.
+                eventually()
+                        .until(() -> shop.broker()
+                                .fetch(request(id, follower, false))
+                                .equals(FetchResponse.getDefaultInstance()));
+            }
+        }
+    }
+
     private static int preferredReadReplica(KafkaConsumer<?, ?> consumer) {
         return consumer.metrics().values().stream()
                 .filter(metric -> metric.metricName().name().equals("preferred-read-replica"))
@@ -100,15 +150,17 @@ class NearestReplicaTest {
     }
 
     private static FetchedPartition fetch(TestClient client, PartitionId id, int rackOfNode, boolean leaderOnly) {
-        return client.broker()
-                .fetch(FetchRequest.newBuilder()
-                        .setRack("rack-" + rackOfNode)
+        return client.broker().fetch(request(id, rackOfNode, leaderOnly)).getPartitions(0);
+    }
+
+    private static FetchRequest request(PartitionId id, int rackOfNode, boolean leaderOnly) {
+        return FetchRequest.newBuilder()
+                .setRack("rack-" + rackOfNode)
+                .setMaxBytes(1 << 20)
+                .addPartitions(FetchPartition.newBuilder()
+                        .setPartition(id)
                         .setMaxBytes(1 << 20)
-                        .addPartitions(FetchPartition.newBuilder()
-                                .setPartition(id)
-                                .setMaxBytes(1 << 20)
-                                .setLeaderOnly(leaderOnly))
-                        .build())
-                .getPartitions(0);
+                        .setLeaderOnly(leaderOnly))
+                .build();
     }
 }

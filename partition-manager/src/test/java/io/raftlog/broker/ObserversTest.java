@@ -4,6 +4,7 @@ import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.protocol.v1.ChangeNodeRequest.Change;
 import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.PartitionId;
@@ -163,6 +164,32 @@ class ObserversTest {
             awaitVoters(nodes, 1, 4);
             nodes.append(id, "b");
             assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b");
+        }
+    }
+
+    @LongRunning("four nodes, and two that are refused")
+    @Test
+    void aNodeWithTheIdOfAVoterOrAnObserverIsRefusedAndDisturbsNobody() throws Exception {
+        try (var nodes = new TestCluster(folder, 3).start()) {
+            nodes.startNode(4);
+            PartitionId id = nodes.createPartition("orders");
+            try (var writer = new SteadyWriter(nodes, id)) {
+                for (int nodeId : List.of(4, 3)) {
+                    // The file was copied from the other node, and only its addresses were changed.
+                    Map<String, String> settings = nodes.settings(nodeId);
+                    String taken = ":" + nodes.raftPort(nodeId);
+                    settings.replaceAll((key, value) -> value.replace(taken, ":" + nodes.port("twin", nodeId)));
+                    settings.put("data.dir", folder.resolve("twin-" + nodeId).toString());
+                    try (Node twin = Node.start(NodeConfig.of(settings), (reason, cause) -> {})) {
+                        assertThatThrownBy(() -> twin.ready().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                                .hasMessageContaining("node id " + nodeId + " is in use");
+                    }
+                    writer.awaitMore(10);
+                }
+                nodes.awaitStable();
+                awaitVoters(nodes, 1, 2, 3);
+                assertThat(writer.stop()).hasSize(Math.toIntExact(nodes.endOffset(id)));
+            }
         }
     }
 

@@ -53,13 +53,16 @@ final class TestClient implements AutoCloseable {
 
     /** Connects with TLS, and logs in with a certificate of the admin. */
     static TestClient asAdmin(NodeAddress address, ClusterAuthority authority) {
-        CertifiedKey admin = authority.issueAdmin(Instant.now());
+        return withKey(address, authority, authority.issueAdmin(Instant.now()));
+    }
+
+    static TestClient withKey(NodeAddress address, ClusterAuthority authority, CertifiedKey key) {
         try {
             return new TestClient(
                     address,
                     TlsChannelCredentials.newBuilder()
                             .trustManager(bytes(authority.certificatesPem()))
-                            .keyManager(bytes(admin.chainPem()), bytes(admin.keyPem()))
+                            .keyManager(bytes(key.chainPem()), bytes(key.keyPem()))
                             .build());
         } catch (IOException e) {
             throw new UncheckedIOException(e);

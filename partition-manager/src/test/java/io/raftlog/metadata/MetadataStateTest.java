@@ -463,6 +463,16 @@ class MetadataStateTest {
     }
 
     @Test
+    void anotherMachineIsToldThatItsNodeIdIsInUse() {
+        metadata.nodes(2);
+
+        Refusal refusal = metadata.refuse(MetadataFixture.registration(2, new UUID(7, 7), 9403, 9503));
+
+        assertThat(refusal.message()).isEqualTo("node id 2 is in use by the node at 127.0.0.1:9502");
+        assertThat(refusal.hint()).contains("unused node.id");
+    }
+
+    @Test
     void anUnknownTopicIsRefusedWithSimilarNames() {
         Refusal refusal = TopicRules.unknownTopic("order", Set.of("orders", "payments"));
 

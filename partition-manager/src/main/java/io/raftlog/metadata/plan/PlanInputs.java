@@ -50,7 +50,7 @@ public record PlanInputs(
     }
 
     /** Whether the receiver of a move responds, and has room for its replica. */
-    boolean mayReceive(Reassignment step) {
+    public boolean mayReceive(Reassignment step) {
         return mayReceive(step.incoming()) && roomOn(step.incoming()) > sizeOf(step.partition());
     }
 

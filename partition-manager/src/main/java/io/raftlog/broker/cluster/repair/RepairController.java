@@ -8,6 +8,7 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.NodeState;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RepairRules;
+import io.raftlog.metadata.plan.CopySchedule;
 import io.raftlog.metadata.plan.PlanInputs;
 import io.raftlog.metadata.plan.RebalancePlan;
 import io.raftlog.metadata.plan.RepairPlan;
@@ -145,18 +146,15 @@ public final class RepairController {
     /** Reports the partitions that wait for a receiver while nothing is being copied. */
     private void reportStalled(MetadataImage image, long nowMs, Decision decision) {
         var moves = image.membership().reassignments().values();
-        if (image.membership().movesPaused()
-                || decision.inputs().networkFault()
-                || moves.stream().anyMatch(move -> move.phase() != Reassignment.Phase.QUEUED)) {
+        if (image.membership().movesPaused() || decision.inputs().networkFault() || hasStartedMove(image)) {
             stalled = 0;
             stallCheckAtMs = nowMs + STALL_CHECK_INTERVAL_MS;
         } else if (nowMs >= stallCheckAtMs) {
             stallCheckAtMs = nowMs + STALL_CHECK_INTERVAL_MS;
-            Map<Integer, Long> room = decision.inputs().roomBytes();
             stalled = Stream.concat(
                             RepairPlan.of(image, decision.inputs()).stranded().stream(),
                             moves.stream()
-                                    .filter(move -> room.getOrDefault(move.incoming(), 0L) <= 0)
+                                    .filter(move -> !decision.inputs().mayReceive(move))
                                     .map(Reassignment::partition))
                     .distinct()
                     .count();
@@ -279,10 +277,10 @@ public final class RepairController {
         long delayMs = settings.balanceDelay().toMillis();
         if (!settings.autoBalance()
                 || membership.movesPaused()
-                || !membership.reassignments().isEmpty()
                 || !membership.repair().maintenance().isEmpty()
                 || !decision.commands().isEmpty()
-                || !readySinceMs.keySet().containsAll(active)) {
+                || !readySinceMs.keySet().containsAll(active)
+                || isMoving(image, decision.inputs())) {
             unsettledAtMs = seen.nowMs();
         } else if (seen.nowMs() - unsettledAtMs >= delayMs
                 && active.stream()
@@ -297,6 +295,16 @@ public final class RepairController {
                                 RebalancePlan.moves(image, decision.inputs(), Reassignment.Reason.BALANCE)));
             }
         }
+    }
+
+    /** Moves that cannot start do not count, because one full disk would otherwise end all balancing. */
+    private static boolean isMoving(MetadataImage image, PlanInputs inputs) {
+        return hasStartedMove(image) || !CopySchedule.startable(image, inputs).isEmpty();
+    }
+
+    private static boolean hasStartedMove(MetadataImage image) {
+        return image.membership().reassignments().values().stream()
+                .anyMatch(move -> move.phase() != Reassignment.Phase.QUEUED);
     }
 
     private static boolean isImbalanced(LongSummaryStatistics load, long negligible) {

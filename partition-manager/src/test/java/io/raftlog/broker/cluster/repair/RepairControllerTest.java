@@ -293,6 +293,25 @@ class RepairControllerTest {
         assertThat(cluster.reasons).containsExactly(Reason.BALANCE);
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1 << 20})
+    void movesThatWaitForRoomAreReportedAndDoNotKeepAnotherNodeFromItsShare(long roomBytes) {
+        cluster = new SimulatedCluster(6, 1, DEFAULTS).withTopics(1, 80);
+        int small = cluster.addNode();
+        cluster.runUntil(() -> !cluster.moves().isEmpty());
+        cluster.roomWhenFull = roomBytes;
+        cluster.fullDisks.add(small);
+        cluster.settle();
+        assertNotice(ErrorCode.REPAIR_BLOCKED, "wait for a node that can take a replica");
+        int held = cluster.image().replicasOn(small);
+
+        int added = cluster.addNode();
+        cluster.settle();
+
+        assertThat(cluster.image().replicasOn(added)).isBetween(28, 31);
+        assertThat(cluster.image().replicasOn(small)).isLessThanOrEqualTo(held);
+    }
+
     @Test
     void nodesWithEqualCountsAreBalancedByBytes() {
         cluster = new SimulatedCluster(6, 1, DEFAULTS).withTopics(1, 60);

@@ -72,7 +72,9 @@ class RepairProperties {
     }
 
     /** Injects random faults, and heals all except the loss of one node. */
-    private static void endsBalanced(SimulatedCluster cluster, int racks, Random random) {
+    static void endsBalanced(SimulatedCluster cluster, int racks, Random random) {
+        // Each observer costs as much time as the voter, so three stand for all: a prompt, a slow and an absent one.
+        IntStream.of(1, 10, 200).forEach(ticks -> cluster.feed.addObserver(new Random(random.nextLong()), ticks));
         for (int i = 0; i < 12; i++) {
             int nodes = cluster.image().nodes().size();
             int node = random.nextInt(1, nodes + 1);
@@ -100,6 +102,7 @@ class RepairProperties {
         cluster.runUntil(
                 () -> cluster.image().membership().repair().maintenance().isEmpty());
         cluster.settle();
+        cluster.feed.catchUp();
 
         MetadataImage image = cluster.image();
         assertThat(cluster.moves()).isEmpty();

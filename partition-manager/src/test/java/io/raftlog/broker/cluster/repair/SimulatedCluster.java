@@ -8,10 +8,10 @@ import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
-import io.raftlog.metadata.MetadataState;
 import io.raftlog.metadata.NodeState;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.plan.Planner;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -33,7 +34,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /**
- * The real metadata rules, planner and controller, with simulated nodes in virtual time. In each tick the leader decides
+ * The real metadata rules, feed, planner and controller, with simulated nodes in virtual time. In each tick the leader decides
  * once, and the copies of the previous tick complete if their receiver and a majority of their partition are alive.
  */
 final class SimulatedCluster {
@@ -44,7 +45,10 @@ final class SimulatedCluster {
     /** The reasons of all moves so far. */
     final Set<Reassignment.Reason> reasons = EnumSet.noneOf(Reassignment.Reason.class);
 
+    final SimulatedFeed feed = new SimulatedFeed();
     final Set<Integer> fullDisks = new HashSet<>();
+    /** The room of each full disk. */
+    long roomWhenFull;
     /** The nodes that only the metadata leader does not hear. */
     final Set<Integer> heardByOtherVoters = new HashSet<>();
 
@@ -53,14 +57,13 @@ final class SimulatedCluster {
     long nowMs;
     int copies;
 
-    private final MetadataState state = new MetadataState();
     private final RepairSettings settings;
     private final int racks;
     private final Map<Integer, Long> silentSinceMs = new TreeMap<>();
     private RepairController controller;
     private MetadataImage sized = MetadataImage.EMPTY;
-    private Map<Integer, Map<PartitionId, Long>> sizesByNode = Map.of();
-    private Map<PartitionId, Long> sizes = Map.of();
+    private final Map<Integer, Map<PartitionId, Long>> sizesByNode = new HashMap<>();
+    private final Map<PartitionId, Long> sizes = new HashMap<>();
 
     /** @param racks node n is in rack n modulo this number */
     SimulatedCluster(int nodes, int racks, RepairSettings settings) {
@@ -99,7 +102,7 @@ final class SimulatedCluster {
     }
 
     MetadataImage image() {
-        return state.image();
+        return feed.image();
     }
 
     NodeState state(int nodeId) {
@@ -118,13 +121,11 @@ final class SimulatedCluster {
     }
 
     long bytesOn(int nodeId) {
-        return sizesByNode.getOrDefault(nodeId, Map.of()).values().stream()
-                .mapToLong(Long::longValue)
-                .sum();
+        return sizesOn(nodeId).values().stream().mapToLong(Long::longValue).sum();
     }
 
     void accept(Command command) {
-        assertThat(state.apply(command)).isNotInstanceOf(MetadataReply.Refused.class);
+        assertThat(feed.commit(command)).isNotInstanceOf(MetadataReply.Refused.class);
     }
 
     void stop(int... nodeIds) {
@@ -185,6 +186,7 @@ final class SimulatedCluster {
             Planner.next(image(), decision.inputs()).forEach(this::accept);
         }
         moves().forEach(move -> reasons.add(move.reason()));
+        feed.tick();
     }
 
     private void completeSteps() {
@@ -208,7 +210,7 @@ final class SimulatedCluster {
     }
 
     private RepairController.Observation observe() {
-        if (!sized.topics().equals(image().topics())) {
+        if (sized.version() != image().version()) {
             measure();
         }
         Map<Integer, Long> silence = new HashMap<>();
@@ -222,9 +224,9 @@ final class SimulatedCluster {
                 nodeId,
                 new NodeReport(
                         true,
-                        fullDisks.contains(nodeId) ? 0 : 1L << 50,
+                        fullDisks.contains(nodeId) ? roomWhenFull : 1L << 50,
                         nodeId.equals(alive.get(0)) ? silence : silenceOfOthers,
-                        sizesByNode.getOrDefault(nodeId, Map.of()))));
+                        sizesOn(nodeId))));
         MetadataImage image = image();
         return new RepairController.Observation(
                 nowMs,
@@ -238,23 +240,28 @@ final class SimulatedCluster {
                         .orElse(0));
     }
 
+    /** Updates the sizes of the partitions whose replicas have changed. No topic is deleted or grows. */
     private void measure() {
-        sized = image();
-        Map<Integer, Map<PartitionId, Long>> byNode = new HashMap<>();
-        Map<PartitionId, Long> all = new HashMap<>();
-        sized.topics().values().forEach(topic -> {
+        for (RegisteredTopic topic : image().topics().values()) {
+            Optional<RegisteredTopic> measured = sized.topic(topic.id());
             for (int number = 0; number < topic.partitions().size(); number++) {
-                PartitionId partition = topic.partitionId(number);
-                long bytes = sizeOf.applyAsLong(partition);
-                all.put(partition, bytes);
-                topic.partitions()
-                        .get(number)
-                        .replicas()
-                        .forEach(nodeId -> byNode.computeIfAbsent(nodeId, id -> new HashMap<>())
-                                .put(partition, bytes));
+                List<Integer> now = topic.partitions().get(number).replicas();
+                List<Integer> before = measured.isEmpty()
+                        ? List.of()
+                        : measured.get().partitions().get(number).replicas();
+                if (!now.equals(before)) {
+                    PartitionId partition = topic.partitionId(number);
+                    long bytes = sizeOf.applyAsLong(partition);
+                    sizes.put(partition, bytes);
+                    before.forEach(nodeId -> sizesOn(nodeId).remove(partition));
+                    now.forEach(nodeId -> sizesOn(nodeId).put(partition, bytes));
+                }
             }
-        });
-        sizesByNode = byNode;
-        sizes = all;
+        }
+        sized = image();
+    }
+
+    private Map<PartitionId, Long> sizesOn(int nodeId) {
+        return sizesByNode.computeIfAbsent(nodeId, id -> new HashMap<>());
     }
 }
