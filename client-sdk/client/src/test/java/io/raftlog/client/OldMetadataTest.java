@@ -66,6 +66,20 @@ class OldMetadataTest {
     }
 
     @Test
+    void aClientWithoutTopicsOutlivesAllTheNodesThatItKnewAtFirst() {
+        try (ClusterRouter router = cluster.router(1, 2, 3)) {
+            cluster.addNode();
+            cluster.clock()
+                    .runAccelerated(() ->
+                            await().until(() -> router.metadata().view().nodes().containsKey(4)));
+
+            List.of(1, 2, 3).forEach(node -> cluster.node(node).kill());
+
+            assertThat(router.metadata().all().join().nodes()).containsKey(4);
+        }
+    }
+
+    @Test
     void ifNoNodeHasNewerMetadataTheOldOneIsUsed() {
         cluster.freezeMetadata(3);
         cluster.addPartition("orders");

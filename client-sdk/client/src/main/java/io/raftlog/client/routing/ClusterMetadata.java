@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's metadata cache. It loads all topics at the start, then periodically refreshes the topics in use.
+ * The client's metadata cache. It loads all topics at the start, then periodically refreshes the nodes and the topics in use.
  *
  * <p>Each node responds from its own copy of the metadata, which may be stale. A topic therefore counts as deleted only
  * if all responding nodes agree. A response that is older than the cache is used only if no node has a newer one.
@@ -129,7 +129,7 @@ public final class ClusterMetadata {
     }
 
     CompletableFuture<CachedCluster> refresh() {
-        return refresh(Set.copyOf(topicsInUse), attemptTimeout);
+        return refresh(topicsInUse.isEmpty() ? anyTopic() : Set.copyOf(topicsInUse), attemptTimeout);
     }
 
     private CompletableFuture<CachedCluster> refresh(Set<String> topics, Duration timeout) {
@@ -184,17 +184,16 @@ public final class ClusterMetadata {
     }
 
     /**
-     * Schedules the periodic metadata refresh.
+     * Schedules the periodic metadata refresh. A client without topics needs it too, because all the nodes that it knows may
+     * be replaced.
      *
      * @param rotateNodes makes the next refresh start at another node, so that a node with a stale copy is not used
      *     forever
      */
     void scheduleRefresh(Runnable rotateNodes) {
         timer.later(REFRESH_INTERVAL, () -> {
-            if (!topicsInUse.isEmpty()) {
-                rotateNodes.run();
-                refreshSoon();
-            }
+            rotateNodes.run();
+            refreshSoon();
             scheduleRefresh(rotateNodes);
         });
     }
@@ -235,9 +234,13 @@ public final class ClusterMetadata {
      * {@code WRONG_CLUSTER} if no node responds.
      */
     CompletableFuture<NodeAddress> probe(List<NodeAddress> candidates) {
-        // Any response will do, so request a single topic to keep it small. Requesting none would return all topics.
-        Set<String> one = view.topics().keySet().stream().limit(1).collect(Collectors.toSet());
+        Set<String> one = anyTopic();
         return HedgedCall.firstResponse(candidates, node -> request(node, one).thenApply(response -> node), timer);
+    }
+
+    /** Selects one topic for a request that needs none, to keep the response small. Requesting none would return all. */
+    private Set<String> anyTopic() {
+        return view.topics().keySet().stream().limit(1).collect(Collectors.toSet());
     }
 
     /**

@@ -80,6 +80,12 @@ public final class FakeCluster implements AutoCloseable {
         }
     }
 
+    public synchronized void addNode() {
+        int nodeId = nodes.size() + 1;
+        nodes.put(nodeId, new FakeNode(nodeId, this));
+        version++;
+    }
+
     public FakeNode node(int id) {
         return Objects.requireNonNull(nodes.get(id));
     }
