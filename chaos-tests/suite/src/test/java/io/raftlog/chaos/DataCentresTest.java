@@ -2,6 +2,7 @@ package io.raftlog.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.client.Producer;
 import io.raftlog.client.ProducerRecord;
@@ -11,20 +12,25 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.fault.IsolatedRack;
 import io.raftlog.fault.Testbed;
+import io.raftlog.fault.net.NodeCables;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.proxy.LinkCondition;
 import io.raftlog.tools.proxy.LinkState;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests five node processes in three racks, with a round trip of 20 ms between the racks. Clients have no delay. */
-@LongRunning("five nodes, about a minute")
+/**
+ * Tests five node processes in three racks, each in a network namespace of its own. Proxies add a round trip of 20 ms between
+ * the racks. Clients have no delay.
+ */
+@LongRunning("five nodes, about two minutes")
 class DataCentresTest {
     private static final Duration ROUND_TRIP = Duration.ofMillis(20);
     private static final Duration DEADLINE = Duration.ofSeconds(90);
@@ -38,10 +44,18 @@ class DataCentresTest {
 
     @Test
     void aWriteTakesOneRoundTripAndThePreferredRackMayFail() throws Exception {
+        assumeTrue(
+                NodeCables.unavailable().isEmpty(),
+                () -> NodeCables.unavailable().orElseThrow());
+        NodeCables cables = NodeCables.create(5);
         LocalCluster cluster = LocalCluster.create(
                 folder.resolve("cluster"),
-                LocalCluster.Layout.DEFAULT.withNodes(5).withRacks(3).withFirstPort(23_301));
-        try (Testbed testbed = Testbed.of(cluster, 1)) {
+                LocalCluster.Layout.DEFAULT
+                        .withNodes(5)
+                        .withRacks(3)
+                        .withFirstPort(23_301)
+                        .withLocations(cables.locations()));
+        try (Testbed testbed = Testbed.withCables(cluster, 1, cables)) {
             separateRacks(testbed);
             cluster.start();
             try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig());
@@ -61,6 +75,16 @@ class DataCentresTest {
                 assertThat(roundTripsOfAWrite(producer)).isEqualTo(1);
 
                 separateRacks(testbed);
+                awaitLeaderIn("rack-1", client, testbed);
+                write(producer);
+
+                // Now clients lose the rack too, and no connection is reset.
+                List.of(1, 4).forEach(cables::pull);
+                write(producer);
+                awaitLeaderIn("rack-2", client, testbed);
+                assertThat(roundTripsOfAWrite(producer)).isEqualTo(1);
+
+                cables.plugAll();
                 awaitLeaderIn("rack-1", client, testbed);
                 write(producer);
             }
