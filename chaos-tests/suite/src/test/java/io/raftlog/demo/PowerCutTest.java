@@ -1,6 +1,7 @@
 package io.raftlog.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.fault.disk.LoopDisk;
@@ -17,7 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Cuts the power of all three nodes at once, several times, while records are written. The nodes restart with only the
- * synced data. Every acknowledged record must still exist, exactly once and in order.
+ * synced data. Every acknowledged record must still exist, exactly once and in order. After every second cut
+ * the nodes keep running until their failed disks halt them.
  *
  * <p>{@code -Draftlog.power.cuts=20} sets the number of cuts. {@code -Draftlog.seed} reproduces their timing.
  */
@@ -48,7 +50,11 @@ class PowerCutTest {
                 writing.awaitAcknowledged(moment);
 
                 long before = writing.acknowledged();
-                cutPower(cluster, random.nextBoolean());
+                cutPower(cluster);
+                if (cut % 2 == 0) {
+                    runOnFailedDisks(cluster, writing);
+                }
+                restorePower(cluster);
                 long begun = System.nanoTime();
                 cluster.start();
                 long startMs = (System.nanoTime() - begun) / 1_000_000;
@@ -66,26 +72,35 @@ class PowerCutTest {
         assertThat(written).hasSize(CUTS);
     }
 
-    /**
-     * @param suspendFirst whether the nodes are suspended first, as in a real power cut; otherwise they halt on disk
-     *     errors
-     */
-    private static void cutPower(DiskCluster cluster, boolean suspendFirst) throws IOException, InterruptedException {
-        List<LocalCluster.NodeReport> running = cluster.nodes.nodes().stream()
-                .filter(node -> node.pid().isPresent())
-                .toList();
-        if (suspendFirst) {
-            List<String> stop = new ArrayList<>(List.of("kill", "-STOP"));
-            running.forEach(node -> stop.add(node.pid().orElseThrow().toString()));
-            assertThat(new ProcessBuilder(stop).inheritIO().start().waitFor()).isZero();
-        }
+    /** Cuts the power of all disks. The nodes are paused first, as {@link LoopDisk#cutPower} requires. */
+    private static void cutPower(DiskCluster cluster) throws IOException, InterruptedException {
+        // One command signals all nodes, so that none has time to finish the entries in flight.
+        List<String> stop = new ArrayList<>(List.of("kill", "-STOP"));
+        running(cluster).forEach(node -> stop.add(node.pid().orElseThrow().toString()));
+        assertThat(new ProcessBuilder(stop).inheritIO().start().waitFor()).isZero();
+        running(cluster).forEach(node -> cluster.nodes.pause(node.id()));
         LoopDisk.cutPower(cluster.disks());
-        for (LocalCluster.NodeReport node : running) {
-            if (cluster.nodes.node(node.id()).pid().isPresent()) {
-                cluster.nodes.kill(node.id());
-            }
+    }
+
+    /** Resumes the nodes on their failed disks. They must halt, and may acknowledge only what they synced before. */
+    private static void runOnFailedDisks(DiskCluster cluster, DiskCluster.Writing writing) {
+        cluster.nodes.resumeAll();
+        await().atMost(DiskCluster.TIMEOUT)
+                .until(() -> running(cluster).size() < 2 || writing.acknowledged() == RECORDS);
+    }
+
+    private static void restorePower(DiskCluster cluster) {
+        for (LocalCluster.NodeReport node : running(cluster)) {
+            ProcessHandle.of(node.pid().orElseThrow()).ifPresent(ProcessHandle::destroyForcibly);
         }
+        await().atMost(DiskCluster.TIMEOUT).until(() -> running(cluster).isEmpty());
         cluster.disks().forEach(LoopDisk::unmount);
         cluster.disks().forEach(LoopDisk::mount);
+    }
+
+    private static List<LocalCluster.NodeReport> running(DiskCluster cluster) {
+        return cluster.nodes.nodes().stream()
+                .filter(node -> node.pid().isPresent())
+                .toList();
     }
 }

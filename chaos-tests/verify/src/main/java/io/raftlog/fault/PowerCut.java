@@ -13,7 +13,7 @@ public record PowerCut(int node) implements NodeFault {
 
     @Override
     public void inject(Testbed testbed) {
-        // Suspend the process first, so that it cannot respond to requests after its disk has lost power.
+        // Pause the process first, so that it cannot respond to requests after its disk has lost power.
         if (testbed.node(node).state() == NodeState.RUNNING) {
             testbed.cluster().pause(node);
         }

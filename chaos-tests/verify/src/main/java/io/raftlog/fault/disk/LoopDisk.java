@@ -147,7 +147,12 @@ public final class LoopDisk implements AutoCloseable {
         }
     }
 
-    /** Cuts the power of all these disks at the same moment. All later accesses fail. */
+    /**
+     * Cuts the power of these disks. All later accesses fail.
+     *
+     * <p>Every process that writes to them must be paused. An fsync that overlaps ext4's shutdown can report success
+     * although its data is lost. After a real power cut no process would see that result.
+     */
     public static void cutPower(List<LoopDisk> disks) {
         List<String> command = new ArrayList<>(List.of("python3", "-c", SHUTDOWN_SCRIPT));
         disks.forEach(disk -> command.add(disk.mountPoint.toString()));
