@@ -2,7 +2,6 @@ package io.raftlog.metadata;
 
 import io.raftlog.metadata.access.UserShare;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -86,8 +85,6 @@ public final class ReplicaPlacement {
     /** The replicas on all nodes of the ring. */
     private int replicas;
 
-    private final String owner;
-
     /**
      * @param active the nodes that may get replicas
      * @param existing the partitions that the topic has already
@@ -100,7 +97,6 @@ public final class ReplicaPlacement {
             List<PartitionAssignment> existing,
             String owner,
             boolean adopts) {
-        this.owner = owner;
         Map<String, List<RegisteredNode>> racks = new HashMap<>();
         Map<String, Integer> rackNumbers = new HashMap<>();
         for (RegisteredNode node : image.nodes().values()) {
@@ -181,12 +177,13 @@ public final class ReplicaPlacement {
                         load.replicas > load.node.capacity() ? refusal(load.node, load.replicas) : shareRefusal(load));
     }
 
-    private Refusal shareRefusal(Load load) {
+    /** Does not name the topic's owner, because the caller may be another user. */
+    private static Refusal shareRefusal(Load load) {
         return new Refusal(
                 ErrorCode.LIMIT_EXCEEDED,
-                "the topics of " + Names.printable(owner) + " would exceed that user's share of the "
-                        + load.node.capacity() + " replicas that node " + load.node.nodeId() + " can hold",
-                "create fewer partitions, delete a topic of that user, or let an admin create the partitions");
+                "the topic would exceed its owner's share of the " + load.node.capacity() + " replicas that node "
+                        + load.node.nodeId() + " can hold",
+                "create fewer partitions, delete another topic of the owner, or let an admin create the partitions");
     }
 
     private static Refusal refusal(RegisteredNode node, int replicas) {

@@ -42,7 +42,7 @@ class UserShareProperties {
         Refusal refusal = metadata.refuse(Commands.ownedBy(FLOODER, metadata.creation("second", 1, 3)));
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
-        assertThat(refusal.message()).contains(FLOODER, "share");
+        assertThat(refusal.message()).contains("owner's share").doesNotContain(FLOODER);
         metadata.refuse(Commands.ownedBy(FLOODER, metadata.partitions("first", 76, true)));
         metadata.accept(Commands.ownedBy("User:shop", metadata.creation("orders", 18, 3)));
         metadata.accept(metadata.partitions("first", 82, true));

@@ -37,7 +37,7 @@ public final class TransactionCapacity {
                     hint);
         }
         return transactions.idBytes().hasReachedShare(owner, limit)
-                ? refusal("the transactional ids of " + shareOf(owner), hint)
+                ? shareRefusal("transactional ids", owner, hint)
                 : Optional.empty();
     }
 
@@ -54,11 +54,14 @@ public final class TransactionCapacity {
                 .filter(current -> addsPartitions || !current.phase().unfinished())
                 .map(Transaction::owner)
                 .filter(owner -> transactions.unfinishedBytes().hasReachedShare(owner, limits.maxIdBytes()))
-                .flatMap(owner -> refusal("the open transactions of " + shareOf(owner), hint));
+                .flatMap(owner -> shareRefusal("open transactions", owner, hint));
     }
 
-    private static String shareOf(String owner) {
-        return Names.printable(owner) + " have reached that user's share of transactional.ids.max.bytes";
+    /** Names the owner only in the log, because the caller may be another user. */
+    private static Optional<Refusal> shareRefusal(String what, String owner, String hint) {
+        String message = "the " + what + " of this id's owner have reached their share of transactional.ids.max.bytes";
+        LOG.warn("{}; the owner is {}; {}", message, Names.printable(owner), hint);
+        return Optional.of(new Refusal(ErrorCode.METADATA_UNAVAILABLE, message, hint));
     }
 
     /** Also logs the refusal, because Kafka's responses to these requests have no field for the reason. */

@@ -138,7 +138,9 @@ class TransactionExpirationTest {
             pass(1);
         }
 
-        assertThat(refusal.orElseThrow().message()).contains("open transactions of User:flooder");
+        assertThat(refusal.orElseThrow().message())
+                .contains("open transactions", "share")
+                .doesNotContain("flooder");
         assertThat(tryToOpen("shop", "User:shop", partitions)).isEmpty();
         assertThat(transactions.find("idle")).isPresent();
     }

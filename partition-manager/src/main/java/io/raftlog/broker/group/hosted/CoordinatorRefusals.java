@@ -127,13 +127,16 @@ final class CoordinatorRefusals {
                 "delete unused groups: raftlog group list, raftlog group delete GROUP; or raise group.max.bytes on every node");
     }
 
-    /** @param key the setting of the limit */
-    static Refusal shareExceeded(String groupId, String owner, String key) {
+    /**
+     * Does not name the group's owner, because the caller may be another user.
+     *
+     * @param key the setting of the limit
+     */
+    static Refusal shareExceeded(String groupId, String key) {
         return new Refusal(
                 ErrorCode.LIMIT_EXCEEDED,
-                "group \"" + Names.printable(groupId) + "\" would exceed the share that " + Names.printable(owner)
-                        + " has of " + key,
-                "delete unused groups of that user: raftlog group list, raftlog group delete GROUP; or raise " + key
+                "group \"" + Names.printable(groupId) + "\" would exceed its owner's share of " + key,
+                "delete the owner's unused groups: raftlog group list, raftlog group delete GROUP; or raise " + key
                         + " on every node");
     }
 

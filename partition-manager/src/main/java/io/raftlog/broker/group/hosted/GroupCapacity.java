@@ -160,7 +160,7 @@ final class GroupCapacity {
         }
         requireBytes(groupId, 1, limits.bytes());
         if (shares.room(groupId, Amounts::groups, limits.groups(), 1) == 0) {
-            throw refuse(shareExceeded(groupId, "group.max.groups"));
+            throw new RequestException(shareExceeded(groupId, "group.max.groups"));
         }
         int excess = libraryGroups.count() + 1 - limits.groups();
         if (excess > 0) {
@@ -289,7 +289,7 @@ final class GroupCapacity {
             countClassicMembers();
         }
         if (shares.room(groupId, Amounts::bytes, limit, bytes) < bytes) {
-            throw refuse(shareExceeded(groupId, "group.max.bytes"));
+            throw new RequestException(shareExceeded(groupId, "group.max.bytes"));
         }
     }
 
@@ -351,7 +351,9 @@ final class GroupCapacity {
     }
 
     private Refusal shareExceeded(String groupId, String key) {
-        return CoordinatorRefusals.shareExceeded(groupId, owners.of(groupId), key);
+        Refusal refusal = CoordinatorRefusals.shareExceeded(groupId, key);
+        warn(refusal.message() + "; the owner is " + Names.printable(owners.of(groupId)), refusal.hint());
+        return refusal;
     }
 
     /**
@@ -442,10 +444,14 @@ final class GroupCapacity {
      * log is the only place that shows the reason.
      */
     private RequestException refuse(Refusal refusal) {
+        warn(refusal.message(), refusal.hint());
+        return new RequestException(refusal);
+    }
+
+    private void warn(String message, String hint) {
         if (time.hiResClockMs() >= nextWarningMs) {
             nextWarningMs = time.hiResClockMs() + WARNING_INTERVAL_MS;
-            LOG.warn("{}; {}", refusal.message(), refusal.hint());
+            LOG.warn("{}; {}", message, hint);
         }
-        return new RequestException(refusal);
     }
 }

@@ -16,7 +16,7 @@ import org.apache.kafka.common.utils.Time;
  * quarters of a limit are used. Only beyond that are the owners' groups counted, which visits every record.
  *
  * <p>A count is reused for a second, or until the usage has changed by 1% of the limit. Meanwhile the change is attributed to
- * whoever asks. Evictable groups count as free, so that the usage can still reach the limit that starts their eviction.
+ * the caller. Evictable groups count as free, so that the usage can still reach the limit that starts their eviction.
  *
  * <p>Confined to the coordinator's thread.
  */

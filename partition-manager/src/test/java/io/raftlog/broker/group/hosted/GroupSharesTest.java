@@ -106,7 +106,9 @@ class GroupSharesTest extends KafkaGroupRequests {
         Refusal refusal = groups.awaitRefusal(commit("more", FLOODER)).orElseThrow();
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
-        assertThat(refusal.message()).contains("User:flooder", "group.max.groups");
+        assertThat(refusal.message())
+                .contains("owner's share", "group.max.groups")
+                .doesNotContain("flooder");
         assertThat(groups.awaitRefusal(commit("g0", FLOODER))).isEmpty();
         groups.await(groups.coordinator().delete("g0"));
         assertThat(groups.awaitRefusal(commit("g0", SHOP))).isEmpty();
