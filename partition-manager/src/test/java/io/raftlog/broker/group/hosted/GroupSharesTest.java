@@ -100,7 +100,7 @@ class GroupSharesTest extends KafkaGroupRequests {
     }
 
     @Test
-    void theRefusalNamesTheUserAndDeletingAGroupMakesRoom() {
+    void theRefusalHidesTheOwnerAndDeletingAGroupMakesRoom() {
         fill(Flood.SDK_COMMIT, FLOODER);
 
         Refusal refusal = groups.awaitRefusal(commit("more", FLOODER)).orElseThrow();
