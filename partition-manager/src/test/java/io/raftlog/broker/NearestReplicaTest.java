@@ -17,6 +17,7 @@ import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tls.CertifiedKey;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,6 +29,11 @@ import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -139,6 +145,47 @@ class NearestReplicaTest {
                                 .equals(FetchResponse.getDefaultInstance()));
             }
         }
+    }
+
+    @LongRunning("three secured nodes")
+    @Test
+    void aFollowerEnforcesAclsAndQuotasOnTheKafkaPort(@TempDir Path folder) throws Exception {
+        try (TestCluster nodes =
+                new TestCluster(folder, 3).withKafka().secured().withRacks("rack-1", "rack-2", "rack-3")) {
+            nodes.with(TestCluster.STEADY_LEADERS);
+            PartitionId id = nodes.start().createPartition(RawKafkaClient.TOPIC);
+            nodes.append(id, "x".repeat(100_000));
+            int follower = nodes.leaderOf(id) % 3 + 1;
+            var port = new SecuredKafkaPort(nodes, follower);
+            port.createUser("shop");
+            try (RawKafkaClient shop = port.loggedIn("shop");
+                    RawKafkaClient other =
+                            port.connect(nodes.authority().issueUser("other", Duration.ofHours(1), Instant.now()))) {
+                eventually().until(() -> {
+                    fetch(nodes.client(nodes.leaderOf(id)), id, follower, false);
+                    return firstPartition(kafkaFetch(shop, follower)).records().sizeInBytes() > 0;
+                });
+                PartitionData refused = firstPartition(kafkaFetch(other, follower));
+                assertThat(refused.errorCode()).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+                assertThat(refused.records().sizeInBytes()).isZero();
+
+                nodes.client(follower)
+                        .security()
+                        .alterQuota(TextFormat.parse(
+                                "entity {user: 'shop'} consumer_byte_rate: 100000", AlterQuotaRequest.class));
+                eventually().until(() -> kafkaFetch(shop, follower).throttleTimeMs() > 0);
+            }
+        }
+    }
+
+    private static FetchResponseData kafkaFetch(RawKafkaClient client, int rackOfNode) throws IOException {
+        var request = (FetchRequestData) RawKafkaClient.request(ApiKeys.FETCH);
+        return (FetchResponseData) client.call(ApiKeys.FETCH, (short) 12, request.setRackId("rack-" + rackOfNode))
+                .data();
+    }
+
+    private static PartitionData firstPartition(FetchResponseData response) {
+        return response.responses().get(0).partitions().get(0);
     }
 
     private static int preferredReadReplica(KafkaConsumer<?, ?> consumer) {
