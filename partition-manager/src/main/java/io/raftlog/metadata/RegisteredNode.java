@@ -1,6 +1,8 @@
 package io.raftlog.metadata;
 
 import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import java.util.UUID;
 
 /**
@@ -29,5 +31,14 @@ public record RegisteredNode(
     /** How many replicas may be placed on this node. */
     public int capacity() {
         return maxReplicas == 0 ? ASSUMED_MAX_REPLICAS : maxReplicas;
+    }
+
+    /** The refusal of this node, because the node at {@code owner} has its id. */
+    public Refusal idInUse(NodeAddress owner) {
+        return new Refusal(
+                ErrorCode.CONFIG_BROKEN,
+                "node id " + nodeId + " is in use by the node at " + owner,
+                "start with an unused node.id and an empty data.dir, see raftlog node list; a machine that replaces node "
+                        + nodeId + " needs that node's Raft address");
     }
 }

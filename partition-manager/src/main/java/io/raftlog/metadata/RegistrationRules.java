@@ -39,11 +39,7 @@ final class RegistrationRules {
         }
         if (registered != null && !registered.raftAddress().equals(node.raftAddress())) {
             if (!registered.directoryId().equals(node.directoryId())) {
-                return refuse(
-                        ErrorCode.CONFIG_BROKEN,
-                        "node id " + node.nodeId() + " is in use by the node at " + registered.raftAddress(),
-                        "start with an unused node.id and an empty data.dir, see raftlog node list; a machine that"
-                                + " replaces node " + node.nodeId() + " needs that node's Raft address");
+                return draft.refused(node.idInUse(registered.raftAddress()));
             }
             return refuse(
                     ErrorCode.CONFIG_BROKEN,

@@ -167,14 +167,15 @@ class ObserversTest {
         }
     }
 
-    @LongRunning("four nodes, and two that are refused")
+    @LongRunning("four nodes, and four that are refused")
     @Test
     void aNodeWithTheIdOfAVoterOrAnObserverIsRefusedAndDisturbsNobody() throws Exception {
         try (var nodes = new TestCluster(folder, 3).start()) {
             nodes.startNode(4);
             PartitionId id = nodes.createPartition("orders");
             try (var writer = new SteadyWriter(nodes, id)) {
-                for (int nodeId : List.of(4, 3)) {
+                // One of the voters leads the metadata group, and accepts no request from a node with its own id.
+                for (int nodeId : List.of(4, 3, 2, 1)) {
                     // The file was copied from the other node, and only its addresses were changed.
                     Map<String, String> settings = nodes.settings(nodeId);
                     String taken = ":" + nodes.raftPort(nodeId);

@@ -89,6 +89,14 @@ public final class MetadataRole implements AutoCloseable {
         return group.known().contacts().stream().anyMatch(voter -> voter.nodeId() != nodeId);
     }
 
+    /** The group's leader, as other nodes have last reported it. */
+    Optional<RaftMember> reportedLeader() {
+        VoterView view = group.known().view();
+        return KnownVoters.membersOf(view).stream()
+                .filter(voter -> voter.nodeId() == view.getLeaderId())
+                .findFirst();
+    }
+
     /** Whether a node that does not vote is about to. In a small cluster all nodes are. */
     public boolean shouldVote() {
         return wanted || group.images().latest().nodes().size() <= MetadataStateMachine.MAX_NODES_WITHOUT_OBSERVERS;

@@ -11,6 +11,7 @@ import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.raft.RaftMember;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -120,6 +121,14 @@ public final class Registration {
                 propose(Commands.replaceMetadataReplica(node.nodeId(), node.directoryId()));
                 replica.discard();
                 return Duration.ZERO;
+            }
+            // A leader with this node's id cannot refuse the registration, because no proposal is routed to it.
+            Optional<RaftMember> owner = role.reportedLeader()
+                    .filter(leader -> leader.nodeId() == node.nodeId()
+                            && !leader.address().equals(node.raftAddress()));
+            if (state == MetadataReplica.State.OUTSIDE && owner.isPresent()) {
+                refused(node.idInUse(owner.get().address()));
+                return IDLE_DELAY;
             }
             raiseNewCluster();
             Command register = Commands.leavingRack(Commands.registerNode(node, Format.NEWEST_LEVEL), previousRack);
