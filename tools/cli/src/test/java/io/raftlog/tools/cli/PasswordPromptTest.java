@@ -24,7 +24,10 @@ class PasswordPromptTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final String CTRL_C = "\u0003";
     private static final String CTRL_D = "\u0004";
-    private static final String ON_TERMINAL = "import pty, sys; pty.spawn(sys.argv[1:])";
+    /** Restores SIGINT, which a build that runs in the background inherits as ignored. */
+    private static final String ON_TERMINAL =
+            "import pty, signal, sys; signal.signal(signal.SIGINT, signal.SIG_DFL); pty.spawn(sys.argv[1:])";
+
     private static final String THEN_SHOW_SETTINGS = "trap : INT; \"$@\" > stdout; echo \"exit $?\"; stty -a";
 
     static Stream<Arguments> sessions() {
