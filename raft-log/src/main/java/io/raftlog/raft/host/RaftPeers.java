@@ -9,6 +9,7 @@ import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
 import java.io.IOException;
 import java.net.UnknownHostException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -75,7 +76,8 @@ public final class RaftPeers {
                     root instanceof UnknownHostException
                             ? "this machine cannot resolve the name "
                                     + node.address().host()
-                            : String.valueOf(root.getMessage()));
+                            : Objects.requireNonNullElse(
+                                    root.getMessage(), root.getClass().getSimpleName()));
         }
     }
 }
