@@ -33,9 +33,14 @@ import org.junit.jupiter.api.io.TempDir;
 @LongRunning("five nodes, about two minutes")
 class DataCentresTest {
     private static final Duration ROUND_TRIP = Duration.ofMillis(20);
+    /** Round trips are counted with this delay, because a loaded machine can add 20 ms to every write. */
+    private static final Duration LONG_ROUND_TRIP = Duration.ofMillis(200);
+
+    private static final Set<Integer> ALL = Set.of(1, 2, 3, 4, 5);
+    private static final Set<Integer> OUTSIDE_RACK_1 = Set.of(2, 3, 5);
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final String TOPIC = "orders";
-    private static final int WRITES = 200;
+    private static final int WRITES = 50;
 
     @TempDir
     private Path folder;
@@ -56,7 +61,7 @@ class DataCentresTest {
                         .withFirstPort(23_301)
                         .withLocations(cables.locations()));
         try (Testbed testbed = Testbed.withCables(cluster, 1, cables)) {
-            separateRacks(testbed);
+            separateRacks(testbed, ALL, ROUND_TRIP);
             cluster.start();
             try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig());
                     Producer<String, String> producer =
@@ -67,14 +72,15 @@ class DataCentresTest {
                                 .withConfigs(Map.of("leader.racks", "rack-1,rack-2")))
                         .join();
                 awaitLeaderIn("rack-1", client, testbed);
-                assertThat(roundTripsOfAWrite(producer)).isEqualTo(1);
+                assertThat(roundTripsOfAWrite(producer, testbed, ALL)).isEqualTo(1);
 
                 new IsolatedRack("rack-1", Set.of(1, 4), LinkState.DROPPED).inject(testbed);
                 write(producer);
                 awaitLeaderIn("rack-2", client, testbed);
-                assertThat(roundTripsOfAWrite(producer)).isEqualTo(1);
+                assertThat(roundTripsOfAWrite(producer, testbed, OUTSIDE_RACK_1))
+                        .isEqualTo(1);
 
-                separateRacks(testbed);
+                separateRacks(testbed, ALL, ROUND_TRIP);
                 awaitLeaderIn("rack-1", client, testbed);
                 write(producer);
 
@@ -82,7 +88,8 @@ class DataCentresTest {
                 List.of(1, 4).forEach(cables::pull);
                 write(producer);
                 awaitLeaderIn("rack-2", client, testbed);
-                assertThat(roundTripsOfAWrite(producer)).isEqualTo(1);
+                assertThat(roundTripsOfAWrite(producer, testbed, OUTSIDE_RACK_1))
+                        .isEqualTo(1);
 
                 cables.plugAll();
                 awaitLeaderIn("rack-1", client, testbed);
@@ -93,14 +100,15 @@ class DataCentresTest {
         }
     }
 
-    private static void separateRacks(Testbed testbed) {
+    private static void separateRacks(Testbed testbed, Set<Integer> nodes, Duration roundTrip) {
         testbed.network()
                 .set(
-                        testbed.nodes().stream()
+                        nodes.stream()
                                 .flatMap(node -> testbed.linksOf(node).stream())
+                                .filter(link -> nodes.contains(link.from()) && nodes.contains(link.to()))
                                 .filter(link -> !testbed.rackOf(link.from()).equals(testbed.rackOf(link.to())))
                                 .toList(),
-                        LinkCondition.slow(ROUND_TRIP.dividedBy(2), Duration.ZERO));
+                        LinkCondition.slow(roundTrip.dividedBy(2), Duration.ZERO));
     }
 
     private static void awaitLeaderIn(String rack, RaftlogClient client, Testbed testbed) {
@@ -118,15 +126,26 @@ class DataCentresTest {
                         .isPresent());
     }
 
-    /** Counts the whole round trips in the fastest of many writes, which the load of the machine hardly affects. */
-    private long roundTripsOfAWrite(Producer<String, String> producer) throws Exception {
+    /** Counts the whole round trips in a write between these nodes, and prints its latency at {@link #ROUND_TRIP}. */
+    private long roundTripsOfAWrite(Producer<String, String> producer, Testbed testbed, Set<Integer> nodes)
+            throws Exception {
+        separateRacks(testbed, nodes, LONG_ROUND_TRIP);
+        long roundTrips = fastestWrite(producer).dividedBy(LONG_ROUND_TRIP);
+        separateRacks(testbed, nodes, ROUND_TRIP);
+        System.out.printf(
+                "fastest write with a round trip of %d ms: %d ms%n",
+                ROUND_TRIP.toMillis(), fastestWrite(producer).toMillis());
+        return roundTrips;
+    }
+
+    private Duration fastestWrite(Producer<String, String> producer) throws Exception {
         long fastest = Long.MAX_VALUE;
         for (int i = 0; i < WRITES; i++) {
             long start = System.nanoTime();
             write(producer);
             fastest = Math.min(fastest, System.nanoTime() - start);
         }
-        return fastest / ROUND_TRIP.toNanos();
+        return Duration.ofNanos(fastest);
     }
 
     /** A lost or duplicated record would shift the offsets. */
