@@ -136,6 +136,8 @@ class UnreachablePortsTest {
         assertThat(awaitHealthy(hosts))
                 .as("notices that blame the operator")
                 .noneMatch(notice -> notice.contains("firewalls") || notice.contains("the node listens on"));
+        // A node caches a name's address for five seconds. A new Raft connection shows that the old one has expired.
+        await(hosts, "rl3", "ss -Htn state established dst " + hosts.address("rl2"), hosts.address("rl2") + ":9501");
         assertThat(hosts.run("rl3", health))
                 .as("the first check after the move")
                 .contains("status 200");
