@@ -90,6 +90,11 @@ final class FrameSocket implements Closeable {
         return true;
     }
 
+    /** The TCP connection, below any TLS. */
+    Socket socket() {
+        return socket;
+    }
+
     FrameWriter writer() {
         return writer;
     }

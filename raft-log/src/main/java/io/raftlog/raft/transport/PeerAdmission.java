@@ -89,6 +89,7 @@ final class PeerAdmission {
             socket.write(Frame.ofText(FrameKind.FAILED, first.call(), unproven.get()));
             throw refuse(caller, unproven.get());
         }
+        tls.trackAdmitted(socket);
         socket.write(new Frame(FrameKind.REPLY, first.call(), own().toPayload()));
         if (!caller.clusterId().equals(nodes.clusterId())) {
             throw refuse(caller, "it belongs to cluster " + caller.clusterId());

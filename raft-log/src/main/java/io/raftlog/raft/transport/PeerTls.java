@@ -172,7 +172,6 @@ final class PeerTls {
         var consumed = new ByteArrayInputStream(new byte[] {(byte) first});
         if (first != TLS_HANDSHAKE || keys.isEmpty()) {
             Preamble.check(new DataInputStream(new SequenceInputStream(consumed, socket.getInputStream())));
-            trackPlain(socket);
             socket.setSoTimeout(0);
             return new FrameSocket(socket, socket, OptionalInt.empty(), budget);
         }
@@ -221,6 +220,16 @@ final class PeerTls {
                 .map(X509Certificate.class::cast)
                 .toList();
         encrypted.put(socket, keys.trust(chain));
+    }
+
+    /**
+     * Makes {@link #closeForbidden} apply to an accepted plain connection. Before its handshake is checked, that would
+     * close it without telling the caller why.
+     */
+    void trackAdmitted(FrameSocket frames) {
+        if (frames.certifiedNode().isEmpty()) {
+            trackPlain(frames.socket());
+        }
     }
 
     private void trackPlain(Socket socket) {

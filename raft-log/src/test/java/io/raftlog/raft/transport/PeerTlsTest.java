@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.google.protobuf.BytesValue;
 import com.google.protobuf.Int32Value;
+import io.raftlog.budget.NodeBudgets;
+import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.PeerPort;
@@ -112,6 +114,26 @@ class PeerTlsTest {
 
         assertThatThrownBy(() -> keyless.open(secured)).hasMessageContaining("set security.file on node 2");
         assertThatThrownBy(() -> secured.open(keyless)).hasMessageContaining("that node has no keys");
+    }
+
+    @Test
+    void aPlainConnectionStaysOpenUntilItsCallerIsToldWhyItIsRefused() throws Exception {
+        var tls = new PeerTls("test", start(1, authority, true));
+        try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                var caller = new Socket(listener.getInetAddress(), listener.getLocalPort());
+                Socket accepted = listener.accept()) {
+            Preamble.write(caller.getOutputStream());
+            NodeBudgets budgets = NodeBudgets.ofHeap();
+            Slot slot = budgets.peerConnections()
+                    .admit(accepted.getInetAddress(), () -> {})
+                    .orElseThrow();
+            FrameSocket frames = tls.accept(accepted, new ConnectionBudget(slot, budgets.peerFrames(), () -> {}));
+
+            tls.closeForbidden();
+
+            assertThat(tls.forbids(frames)).isTrue();
+            assertThat(accepted.isClosed()).isFalse();
+        }
     }
 
     @Test
