@@ -137,7 +137,7 @@ class UnreachablePortsTest {
                 .as("notices that blame the operator")
                 .noneMatch(notice -> notice.contains("firewalls") || notice.contains("the node listens on"));
         // A node caches a name's address for five seconds. A new Raft connection shows that the old one has expired.
-        await(hosts, "rl3", "ss -Htn state established dst " + hosts.address("rl2"), hosts.address("rl2") + ":9501");
+        await(hosts, "rl3", "ss -Htn state established dport = :9501", hosts.address("rl2"));
         assertThat(hosts.run("rl3", health))
                 .as("the first check after the move")
                 .contains("status 200");
