@@ -71,6 +71,7 @@ class HostilePeersTest {
     private static final long TERM = 1_000;
     private static final int VICTIM = 3;
     private static final int LEADER = 2;
+    private static final int SUCCESSOR = 1;
     private static final int UNKNOWN_NODE = 4;
     private static final int OTHER_UNKNOWN_NODE = 5;
     private static final PartitionId PARTITION = new PartitionId(PartitionId.toTopicId(new UUID(17, 42L << 32)), 0);
@@ -155,6 +156,31 @@ class HostilePeersTest {
         Objects.requireNonNull(hosts.remove(VICTIM)).close();
         assertThat(node(VICTIM).quarantined()).isEmpty();
         assertThat(node(VICTIM).status(GROUP).orElseThrow().term()).isLessThan(2 * TERM);
+    }
+
+    /** The group's first leader was deposed before its first entry reached a majority. */
+    @Test
+    void aHeartbeatWithoutAPreviousEntryCommitsNothing() throws Exception {
+        node(VICTIM).addGroup(GROUP, members);
+        assertAccepted(firstAppend(LEADER).setLeaderCommit(-1));
+
+        assertAcceptedFromSuccessor(append(SUCCESSOR, 0).clearPreviousLog());
+
+        assertAcceptedFromSuccessor(
+                append(SUCCESSOR, 0, configuration(0, peers()).setTerm(TERM + 1))
+                        .clearPreviousLog());
+    }
+
+    @Test
+    void anAppendWithoutAPreviousEntryCommitsNothingBeyondItsEntries() throws Exception {
+        node(VICTIM).addGroup(GROUP, members);
+        assertAccepted(firstAppend(LEADER).addEntries(records(1, 0)).setLeaderCommit(-1));
+
+        assertAcceptedFromSuccessor(firstAppend(SUCCESSOR).setLeaderCommit(1));
+
+        assertAcceptedFromSuccessor(
+                append(SUCCESSOR, 0, configuration(1, peers()).setTerm(TERM + 1)));
+        assertThat(highWatermark()).isZero();
     }
 
     @Test
@@ -245,10 +271,13 @@ class HostilePeersTest {
     }
 
     private AppendEntriesRequestProto.Builder firstAppend(int from) {
-        List<RaftPeerProto> peers = members.stream()
+        return append(from, 0, configuration(0, peers())).clearPreviousLog();
+    }
+
+    private List<RaftPeerProto> peers() {
+        return members.stream()
                 .map(member -> PeerIds.peer(member).getRaftPeerProto())
                 .toList();
-        return append(from, 0, configuration(0, peers)).clearPreviousLog();
     }
 
     /** An append that follows the entry at {@code previous} and commits all entries. */
@@ -348,6 +377,10 @@ class HostilePeersTest {
 
     private void assertAccepted(AppendEntriesRequestProto.Builder append, int from) throws IOException {
         assertThat(rpc(from).appendEntries(append.build()).getResult()).isEqualTo(AppendResult.SUCCESS);
+    }
+
+    private void assertAcceptedFromSuccessor(AppendEntriesRequestProto.Builder append) throws IOException {
+        assertAccepted(append.setLeaderTerm(TERM + 1), SUCCESSOR);
     }
 
     private void assertRefusedEntry(LogEntryProto.Builder entry, String reason) {

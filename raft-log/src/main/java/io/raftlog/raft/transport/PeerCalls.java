@@ -2,6 +2,7 @@ package io.raftlog.raft.transport;
 
 import io.raftlog.common.Futures;
 import io.raftlog.raft.workaround.ElectionTimers;
+import io.raftlog.raft.workaround.MatchedCommit;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
@@ -215,7 +216,8 @@ final class PeerCalls implements PeerListener.Handshakes {
                 if (append.getEntriesCount() > 0) {
                     ((AppendValidator) replica.getStateMachine()).validate(append);
                 }
-                CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(append);
+                CompletableFuture<AppendEntriesReplyProto> reply =
+                        server.appendEntriesAsync(MatchedCommit.limit(append));
                 AtomicInteger inFlight = appendsInFlight(replica);
                 inFlight.incrementAndGet();
                 return reply.whenComplete((result, failure) -> inFlight.decrementAndGet());

@@ -273,7 +273,9 @@ class PeerCallsTest {
 
     @Test
     void unknownFieldsAreDropped() throws Exception {
-        AppendEntriesRequestProto known = append(RaftGroupId.randomId(), 1);
+        AppendEntriesRequestProto known = append(RaftGroupId.randomId(), 1).toBuilder()
+                .setLeaderCommit(-1)
+                .build();
         ByteString unknown =
                 UnknownFieldSet.Field.newBuilder().addVarint(1).build().toByteString(999);
 
