@@ -1,10 +1,15 @@
 package io.raftlog.verify.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -14,6 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The output of commands if one node of a cluster is down. */
 @Slow("waits for the timeout of a health check")
 class UnhealthyClusterTest {
+    private static final int PARTITIONS = 3;
+
     @TempDir
     private static Path folder;
 
@@ -25,6 +32,11 @@ class UnhealthyClusterTest {
     static void startAndKill() {
         cluster = LocalCluster.create(folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(22_081));
         cluster.start();
+        try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
+            client.admin()
+                    .createTopic(NewTopic.of("orders").withPartitions(PARTITIONS))
+                    .join();
+        }
         cluster.kill(3);
     }
 
@@ -55,5 +67,18 @@ class UnhealthyClusterTest {
                         one -> assertThat(one).contains(" active ").doesNotContain("unreachable"),
                         two -> assertThat(two).contains(" active ").doesNotContain("unreachable"),
                         three -> assertThat(three).contains(" active, unreachable "));
+    }
+
+    @Test
+    void theOtherNodesAreCountedAsTheLeadersOfItsPartitions() {
+        try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
+            await().atMost(Duration.ofMinutes(1))
+                    .ignoreExceptions()
+                    .untilAsserted(() -> assertThat(client.admin().placement().describe().join().nodes().stream()
+                                    .filter(node -> node.nodeId() != 3)
+                                    .mapToInt(PlacementDescription.Member::leads)
+                                    .sum())
+                            .isEqualTo(PARTITIONS));
+        }
     }
 }

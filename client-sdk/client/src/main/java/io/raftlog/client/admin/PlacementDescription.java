@@ -30,7 +30,7 @@ public record PlacementDescription(List<Member> nodes, List<ReplicaMove> moves, 
      * A node and its share of the replicas.
      *
      * @param replicas the number of replicas that are assigned to the node
-     * @param leads the number of partitions that have the node as their preferred leader
+     * @param leads the number of partitions that the node leads, as far as the responding node knows
      * @param maintenanceUntil the end of the node's maintenance; empty if it is not in maintenance
      */
     public record Member(

@@ -142,7 +142,7 @@ final class RoutedPlacement implements Placement {
                         .filter(partition -> partition.getReplicasList().contains(node.getNodeId()))
                         .count(),
                 (int) partitions.stream()
-                        .filter(partition -> partition.getReplicas(0) == node.getNodeId())
+                        .filter(partition -> partition.getLeaderId() == node.getNodeId())
                         .count(),
                 node.getMaintenanceUntilMs() == 0
                         ? Optional.empty()

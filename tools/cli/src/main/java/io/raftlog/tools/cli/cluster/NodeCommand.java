@@ -50,7 +50,7 @@ public final class NodeCommand {
          * @param maintenanceUntil the end of the node's maintenance; left out if it is not in maintenance
          * @param reachable whether the node responds
          * @param version the node's version; null if the node does not respond
-         * @param leads the number of partitions for which the node is the preferred leader
+         * @param leads the number of partitions that the node leads
          * @param coming the number of replicas that are moving to the node
          * @param going the number of replicas that are moving off the node
          */
