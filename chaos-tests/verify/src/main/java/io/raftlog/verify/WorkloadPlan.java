@@ -80,8 +80,13 @@ public record WorkloadPlan(
                 topic, partitions, replicationFactor, lanes, sendsPerSecond, pollers, members, copiers, churn, seed);
     }
 
-    public WorkloadPlan withPartitions(int count) {
-        return new WorkloadPlan(topic, count, replicationFactor, lanes, rate, pollers, members, copiers, churn, seed);
+    /**
+     * Returns a plan with this number of partitions, and a rate in inverse proportion. Each record is copied to half of
+     * the partitions on average, so at the same rate the load and the history would grow with them.
+     */
+    public WorkloadPlan spreadOver(int count) {
+        double sends = rate * partitions / count;
+        return new WorkloadPlan(topic, count, replicationFactor, lanes, sends, pollers, members, copiers, churn, seed);
     }
 
     public WorkloadPlan withReplicationFactor(int replicas) {

@@ -211,7 +211,7 @@ public final class VerifyCommand extends Subcommand {
         try {
             WorkloadPlan small = workload("verify", runSeed);
             // With a partition for each node, the nodes that do not vote on the metadata lead some too.
-            WorkloadPlan usual = nodes() > FoundingNodes.MAX_NODES ? small.withPartitions(nodes()) : small;
+            WorkloadPlan usual = nodes() > FoundingNodes.MAX_NODES ? small.spreadOver(nodes()) : small;
             WorkloadPlan workload = churn ? usual.withChurn() : usual;
             VerifyPlan plan = upgradeFrom == null
                     ? VerifyPlan.random(workload, nodes(), racks, duration, kinds, folder, commandLine(runSeed))
