@@ -11,6 +11,7 @@ import io.raftlog.broker.listener.grpc.GrpcProbe;
 import io.raftlog.broker.listener.kafka.KafkaProbe;
 import io.raftlog.broker.listener.network.TlsProbe;
 import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.common.Throwables;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.SecurityMode;
@@ -207,7 +208,7 @@ final class AddressCheck {
             cause = Cause.NO_RESPONSE;
             return recognition.mismatch(socket, address).flatMap(reason -> fault(Cause.WRONG_NODE, reason));
         } catch (IOException e) {
-            return fault(cause, e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage());
+            return fault(cause, Throwables.message(e));
         }
     }
 

@@ -8,6 +8,7 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.common.FileTree;
 import io.raftlog.common.Futures;
+import io.raftlog.common.Throwables;
 import io.raftlog.fault.hostile.Bytes;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.BrokerGrpc;
@@ -136,7 +137,7 @@ final class FilesTarget implements FuzzTarget {
             awaitOutcome(node, inapplicable);
         } catch (NodeStartException e) {
             assertThat(e.refusal().message() + e.refusal().hint())
-                    .as(() -> "caused by " + Futures.rootCause(e))
+                    .as(() -> "caused by " + Throwables.rootCause(e))
                     .containsAnyOf(config.dataDirectory().toString(), "raft/quarantined");
         }
     }

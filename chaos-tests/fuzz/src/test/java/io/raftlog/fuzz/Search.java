@@ -1,6 +1,6 @@
 package io.raftlog.fuzz;
 
-import io.raftlog.common.Futures;
+import io.raftlog.common.Throwables;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -92,7 +92,7 @@ final class Search {
      * assertion's message.
      */
     private static String signature(Throwable finding) {
-        Throwable root = Futures.rootCause(finding);
+        Throwable root = Throwables.rootCause(finding);
         String text = root instanceof AssertionError
                 ? String.valueOf(root.getMessage()).replaceAll("\\S*\\d\\S*", "")
                 : root.getClass().getName();

@@ -45,15 +45,6 @@ public final class Futures {
         return done.thenApply(all -> List.copyOf(results));
     }
 
-    /** The innermost cause. */
-    public static Throwable rootCause(Throwable failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
-        return root;
-    }
-
     /** Like {@code source.thenApply(mapper)}, but cancelling the result also cancels the source. */
     public static <T, R> CompletableFuture<R> mapCancellable(
             CompletableFuture<T> source, Function<? super T, ? extends R> mapper) {

@@ -1,6 +1,6 @@
 package io.raftlog.raft.host;
 
-import io.raftlog.common.Futures;
+import io.raftlog.common.Throwables;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
@@ -9,7 +9,6 @@ import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
 import java.io.IOException;
 import java.net.UnknownHostException;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -71,13 +70,12 @@ public final class RaftPeers {
             transport.probe(PeerIds.peer(node), NO_GROUP);
             return Optional.empty();
         } catch (IOException e) {
-            Throwable root = Futures.rootCause(e);
+            Throwable root = Throwables.rootCause(e);
             return Optional.of(
                     root instanceof UnknownHostException
                             ? "this machine cannot resolve the name "
                                     + node.address().host()
-                            : Objects.requireNonNullElse(
-                                    root.getMessage(), root.getClass().getSimpleName()));
+                            : Throwables.message(root));
         }
     }
 }

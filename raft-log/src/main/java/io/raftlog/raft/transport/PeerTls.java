@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.common.Throwables;
 import io.raftlog.protocol.Names;
 import io.raftlog.raft.PeerSecurity;
 import io.raftlog.tls.CertificateIdentity;
@@ -136,7 +137,7 @@ final class PeerTls {
         Throwable cause = failure.getCause() == null ? null : failure.getCause().getCause();
         return cause instanceof CertPathBuilderException
                 ? "its certificate is from an unknown CA; all nodes need the same security.file or raft.tls.ca"
-                : "the TLS handshake failed: " + Names.printable(String.valueOf(failure.getMessage()));
+                : "the TLS handshake failed: " + Names.printable(Throwables.message(failure));
     }
 
     private static boolean readFlag(InputStream in) throws IOException {

@@ -1,13 +1,13 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.common.Throwables;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -255,11 +255,8 @@ final class Peers {
                 }
                 result.complete(next);
             } catch (IOException | RuntimeException | Error e) {
-                IOException reason = new IOException(
-                        "cannot connect to " + id + " at " + address + ": "
-                                + Objects.requireNonNullElse(
-                                        e.getMessage(), e.getClass().getSimpleName()),
-                        e);
+                IOException reason =
+                        new IOException("cannot connect to " + id + " at " + address + ": " + Throwables.message(e), e);
                 if (refused == null) {
                     LOG.warn("{}; will retry", reason.getMessage());
                 }

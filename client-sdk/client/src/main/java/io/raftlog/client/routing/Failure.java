@@ -4,7 +4,7 @@ import io.grpc.ClientCall;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.raftlog.common.Futures;
+import io.raftlog.common.Throwables;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.ErrorCode.Outcome;
@@ -192,7 +192,7 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
     private static String describe(Status status) {
         String cause = status.getCause() == null
                 ? null
-                : Futures.rootCause(status.getCause()).getMessage();
+                : Throwables.rootCause(status.getCause()).getMessage();
         String known = cause == null ? status.getDescription() : cause;
         return known == null ? status.getCode().name() : known;
     }

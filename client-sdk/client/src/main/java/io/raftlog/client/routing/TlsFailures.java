@@ -1,7 +1,7 @@
 package io.raftlog.client.routing;
 
 import io.netty.handler.ssl.NotSslRecordException;
-import io.raftlog.common.Futures;
+import io.raftlog.common.Throwables;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -37,7 +37,7 @@ final class TlsFailures {
         if (failure == null || !any(causes, SSLException.class)) {
             return Optional.empty();
         }
-        String detail = String.valueOf(Futures.rootCause(failure).getMessage());
+        String detail = Throwables.message(Throwables.rootCause(failure));
         if (any(causes, NotSslRecordException.class)) {
             return refused(
                     "the port at " + node + " speaks no TLS",

@@ -17,7 +17,7 @@ import io.raftlog.broker.login.Rejection;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.budget.SlotPool.Slot;
-import io.raftlog.common.Futures;
+import io.raftlog.common.Throwables;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
@@ -361,7 +361,7 @@ final class LoginPhase extends ByteToMessageDecoder {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (Futures.rootCause(cause) instanceof IOException || cause.getCause() instanceof IOException) {
+        if (Throwables.rootCause(cause) instanceof IOException || cause.getCause() instanceof IOException) {
             LOG.debug("lost the connection of {}", context.channel().remoteAddress(), cause);
         } else {
             LOG.error("the login of {} has failed", context.channel().remoteAddress(), cause);

@@ -8,7 +8,7 @@ import io.netty.channel.PendingWriteQueue;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
-import io.raftlog.common.Futures;
+import io.raftlog.common.Throwables;
 import io.raftlog.protocol.Names;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateExpiredException;
@@ -123,11 +123,11 @@ final class TlsDetector extends ChannelDuplexHandler {
 
     /** Sanitizes the cause, because it may quote a certificate or bytes that the client has sent. */
     private static String describe(Throwable failure) {
-        Throwable cause = Futures.rootCause(failure);
+        Throwable cause = Throwables.rootCause(failure);
         if (failure instanceof ClosedChannelException) {
             return "the connection was closed during the handshake";
         }
-        String message = Names.printable(cause.getMessage() == null ? cause.toString() : cause.getMessage());
+        String message = Names.printable(Throwables.message(cause));
         // The JDK's message about an expired certificate is only a date.
         return cause instanceof CertificateExpiredException ? "its certificate has expired (" + message + ")" : message;
     }

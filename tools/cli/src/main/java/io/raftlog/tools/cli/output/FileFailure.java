@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.output;
 
+import io.raftlog.common.Throwables;
 import io.raftlog.protocol.ErrorCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -44,7 +45,7 @@ final class FileFailure {
         if (failure instanceof FileSystemException known) {
             message = (operation == null ? "cannot access " + known.getFile() : operation) + ": " + reason(known);
         } else {
-            String reason = failure.getMessage() == null ? failure.toString() : failure.getMessage();
+            String reason = Throwables.message(failure);
             message = operation == null ? reason : operation + ": " + reason;
         }
         return new ErrorReport(ExitCode.FAILED, "", message, List.of());
