@@ -44,6 +44,7 @@ final class ChurnWorkload implements WorkloadClient {
     private static final int PARTITIONS = 2;
     private static final int UNUSED_ONE_IN = 3;
     private static final int MAX_PAUSE_MS = 500;
+    private static final Duration USUAL_ROUND = Duration.ofSeconds(1);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -100,7 +101,7 @@ final class ChurnWorkload implements WorkloadClient {
                 }
                 delete(client, topic);
                 requireNone(deleted.leftovers(TIMEOUT, System.nanoTime()));
-            } while (!stop.await(Duration.ofMillis(random.nextInt(MAX_PAUSE_MS))));
+            } while (!stop.await(plan.pauseAfter(USUAL_ROUND).plusMillis(random.nextInt(MAX_PAUSE_MS))));
         }
     }
 

@@ -64,6 +64,7 @@ public final class CopyWorkload implements WorkloadClient {
                     copies.group(),
                     name(),
                     plan.topic(),
+                    plan.pauseAfter(TransactionWorkload.USUAL_DURATION),
                     this::copy,
                     () -> !stop.requested() && until - System.nanoTime() > 0);
             journal.recorder().ok(process, "process", EventPayload.NOTHING, Details.NONE);

@@ -35,7 +35,7 @@ final class EndOffsetWorkload implements WorkloadClient {
     public void run() throws InterruptedException {
         try (RecordReader reader = clients.reader()) {
             long process = journal.newProcess();
-            for (int i = 0; !stop.await(QUERY_INTERVAL); i++) {
+            for (int i = 0; !stop.await(QUERY_INTERVAL.plus(plan.pauseAfter(QUERY_INTERVAL))); i++) {
                 // Query one partition per operation, because the end offsets of several partitions are not read
                 // atomically.
                 var partitions = List.of(new TopicPartition(plan.topic(), i % plan.partitions()));

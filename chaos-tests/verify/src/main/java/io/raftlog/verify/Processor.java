@@ -1,6 +1,7 @@
 package io.raftlog.verify;
 
 import io.raftlog.client.ProducerRecord;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -12,6 +13,7 @@ public interface Processor {
      * {@code running} becomes false.
      *
      * @param member a name that is unique in the group. A later member with the same name replaces this one
+     * @param pause the time that is added between two commits
      * @param function maps a record to its output. It may be called from several threads, and is called again for a
      *     record whose output was not committed
      */
@@ -19,6 +21,7 @@ public interface Processor {
             String group,
             String member,
             String topic,
+            Duration pause,
             Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function,
             BooleanSupplier running)
             throws InterruptedException;

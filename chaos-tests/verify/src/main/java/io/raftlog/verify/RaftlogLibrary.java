@@ -87,16 +87,19 @@ public record RaftlogLibrary(
             String group,
             String member,
             String topic,
+            Duration pause,
             Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function,
             BooleanSupplier running)
             throws InterruptedException {
+        ProcessOptions options = ProcessOptions.defaults();
         try (RaftlogClient client = RaftlogClient.connect(config);
                 Subscription subscription = consumer(client)
                         .group(group)
                         .topics(topic)
                         .process(
                                 (record, out) -> function.apply(read(record)).forEach(out::send),
-                                ProcessOptions.defaults())) {
+                                options.withCommitInterval(
+                                        options.commitInterval().plus(pause)))) {
             CompletableFuture<Void> stopped = subscription.whenStopped();
             while (running.getAsBoolean() && !stopped.isDone()) {
                 Thread.sleep(POLL_INTERVAL.toMillis());

@@ -7,6 +7,7 @@ import io.raftlog.history.EventPayload;
 import io.raftlog.history.MicroOp;
 import io.raftlog.history.Value;
 import io.raftlog.model.TopicPartition;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -28,6 +29,9 @@ public final class TransactionWorkload implements WorkloadClient {
      * Ordinary producers and {@code CopyWorkload} use lower numbers.
      */
     private static final int FIRST_LANE = 2_000;
+
+    /** About how long a transaction takes on a busy machine. */
+    static final Duration USUAL_DURATION = Duration.ofMillis(100);
 
     private static final int MAX_TRANSACTIONS = 100;
     private static final int ABORT_ONE_IN = 4;
@@ -64,7 +68,7 @@ public final class TransactionWorkload implements WorkloadClient {
     }
 
     @Override
-    public void run() {
+    public void run() throws InterruptedException {
         TransactionalSender sender = senders.apply(copies.group() + "/" + name());
         commitFenced();
         predecessor = sender;
@@ -74,6 +78,7 @@ public final class TransactionWorkload implements WorkloadClient {
             if (!write(sender, process, random.nextInt(ABORT_ONE_IN) > 0)) {
                 return;
             }
+            stop.await(copies.pauseAfter(USUAL_DURATION));
         }
         leaveOpen(sender, process);
     }

@@ -1,5 +1,6 @@
 package io.raftlog.verify;
 
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -9,6 +10,7 @@ import java.util.List;
  *
  * @param lanes the number of producers; the order of records is checked for each one
  * @param rate sends per second, over all lanes
+ * @param slowdown at least 1. It slows the clients that have no rate, such as transactional producers
  * @param pollers the number of consumers that read every partition
  * @param members the number of members of the consumer group
  * @param copiers the number of group members that copy the topic in transactions. The same number of standalone
@@ -22,6 +24,7 @@ public record WorkloadPlan(
         int replicationFactor,
         int lanes,
         double rate,
+        double slowdown,
         int pollers,
         int members,
         int copiers,
@@ -32,6 +35,7 @@ public record WorkloadPlan(
                 || replicationFactor < 1
                 || lanes < 1
                 || rate <= 0
+                || slowdown < 1
                 || pollers < 0
                 || members < 0
                 || copiers < 0) {
@@ -47,7 +51,17 @@ public record WorkloadPlan(
     /** Returns the plan for the output topic of the transactions, and for the group that copies records to it. */
     WorkloadPlan copies() {
         return new WorkloadPlan(
-                topic + "-copies", partitions, replicationFactor, lanes, rate, pollers, members, 0, churn, seed);
+                topic + "-copies",
+                partitions,
+                replicationFactor,
+                lanes,
+                rate,
+                slowdown,
+                pollers,
+                members,
+                0,
+                churn,
+                seed);
     }
 
     /** Returns whether a transactional id belongs to one of this run's producers. */
@@ -72,29 +86,57 @@ public record WorkloadPlan(
 
     /** A small workload with every kind of client. */
     public static WorkloadPlan of(String topic, long seed) {
-        return new WorkloadPlan(topic, 3, 3, 4, 400, 2, 2, 2, false, seed);
+        return new WorkloadPlan(topic, 3, 3, 4, 400, 1, 2, 2, 2, false, seed);
     }
 
     public WorkloadPlan withRate(double sendsPerSecond) {
         return new WorkloadPlan(
-                topic, partitions, replicationFactor, lanes, sendsPerSecond, pollers, members, copiers, churn, seed);
+                topic,
+                partitions,
+                replicationFactor,
+                lanes,
+                sendsPerSecond,
+                slowdown,
+                pollers,
+                members,
+                copiers,
+                churn,
+                seed);
     }
 
-    /**
-     * Returns a plan with this number of partitions, and a rate in inverse proportion. Each record is copied to half of
-     * the partitions on average, so at the same rate the load and the history would grow with them.
-     */
-    public WorkloadPlan spreadOver(int count) {
-        double sends = rate * partitions / count;
-        return new WorkloadPlan(topic, count, replicationFactor, lanes, sends, pollers, members, copiers, churn, seed);
+    public WorkloadPlan withPartitions(int count) {
+        return new WorkloadPlan(
+                topic, count, replicationFactor, lanes, rate, slowdown, pollers, members, copiers, churn, seed);
+    }
+
+    /** Returns a plan in which all clients are slower by this factor, which is at least 1. */
+    public WorkloadPlan slowedBy(double factor) {
+        return new WorkloadPlan(
+                topic,
+                partitions,
+                replicationFactor,
+                lanes,
+                rate / factor,
+                slowdown * factor,
+                pollers,
+                members,
+                copiers,
+                churn,
+                seed);
+    }
+
+    /** Returns the pause that a client adds to a step that usually takes this long; zero without a slowdown. */
+    Duration pauseAfter(Duration step) {
+        return Duration.ofNanos(Math.round(step.toNanos() * (slowdown - 1)));
     }
 
     public WorkloadPlan withReplicationFactor(int replicas) {
-        return new WorkloadPlan(topic, partitions, replicas, lanes, rate, pollers, members, copiers, churn, seed);
+        return new WorkloadPlan(
+                topic, partitions, replicas, lanes, rate, slowdown, pollers, members, copiers, churn, seed);
     }
 
     public WorkloadPlan withChurn() {
         return new WorkloadPlan(
-                topic, partitions, replicationFactor, lanes, rate, pollers, members, copiers, true, seed);
+                topic, partitions, replicationFactor, lanes, rate, slowdown, pollers, members, copiers, true, seed);
     }
 }

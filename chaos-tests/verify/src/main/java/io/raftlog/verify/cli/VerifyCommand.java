@@ -66,6 +66,9 @@ public final class VerifyCommand extends Subcommand {
 
     private static final double DEFAULT_RATE = 400;
 
+    /** The cores that a node needs for the workload at full speed, and for hostile callers on top of it. */
+    private static final double CORES_PER_NODE = 1.5;
+
     /** Short check intervals, so that retention and compaction run both during and between faults. */
     private static final Map<String, String> SHORT_INTERVALS =
             Map.of("retention.check.interval.ms", "1000", "compaction.check.interval.ms", "1000");
@@ -210,8 +213,7 @@ public final class VerifyCommand extends Subcommand {
         boolean passed = false;
         try {
             WorkloadPlan small = workload("verify", runSeed);
-            // With a partition for each node, the nodes that do not vote on the metadata lead some too.
-            WorkloadPlan usual = nodes() > FoundingNodes.MAX_NODES ? small.spreadOver(nodes()) : small;
+            WorkloadPlan usual = nodes() > FoundingNodes.MAX_NODES ? withObservers(small) : small;
             WorkloadPlan workload = churn ? usual.withChurn() : usual;
             VerifyPlan plan = upgradeFrom == null
                     ? VerifyPlan.random(workload, nodes(), racks, duration, kinds, folder, commandLine(runSeed))
@@ -316,6 +318,17 @@ public final class VerifyCommand extends Subcommand {
     private WorkloadPlan workload(String topic, long runSeed) {
         double rate = Math.min(DEFAULT_RATE, MAX_SENDS / duration.toSeconds());
         return WorkloadPlan.of(topic, runSeed).withRate(rate);
+    }
+
+    /**
+     * Adapts a workload to a cluster with observers. With a partition for each node, they lead some too. The clients
+     * are slowed in proportion, because each record is copied to half of the partitions. They are slowed further if the
+     * nodes share few cores: on a saturated machine, a flood of connections keeps correct clients out for a minute.
+     */
+    private WorkloadPlan withObservers(WorkloadPlan plan) {
+        double byPartitions = (double) nodes() / plan.partitions();
+        double byCores = CORES_PER_NODE * nodes() / Runtime.getRuntime().availableProcessors();
+        return plan.withPartitions(nodes()).slowedBy(Math.max(byPartitions, byCores));
     }
 
     private Path report(long runSeed) {

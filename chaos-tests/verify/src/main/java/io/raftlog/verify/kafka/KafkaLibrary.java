@@ -109,9 +109,11 @@ public record KafkaLibrary(String servers, String groupProtocol, Map<String, Str
             String group,
             String member,
             String topic,
+            Duration pause,
             Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function,
-            BooleanSupplier running) {
-        transactions().process(group, member, topic, function, running);
+            BooleanSupplier running)
+            throws InterruptedException {
+        transactions().process(group, member, topic, pause, function, running);
     }
 
     @Override

@@ -100,12 +100,15 @@ record KafkaTransactions(KafkaLibrary library, Protocol protocol, Runnable commi
             String group,
             String member,
             String topic,
+            Duration pause,
             Function<ReadRecord, List<ProducerRecord<byte[], byte[]>>> function,
-            BooleanSupplier running) {
+            BooleanSupplier running)
+            throws InterruptedException {
         try (KafkaReader reader = library.joined(group, topic, RebalanceListener.NONE);
                 KafkaSender sender = sender(group + "/" + member)) {
             while (running.getAsBoolean()) {
                 KafkaFailures.run(() -> copyPolled(reader.consumer(), sender, function));
+                Thread.sleep(pause.toMillis());
             }
         }
     }
