@@ -385,8 +385,14 @@ record Serving(
                 threads.requests());
         node.resources().add(leaderQueries.serve(shared.gate()));
         var configCapacity = new ConfigCapacity();
-        var topics =
-                new TopicHandler(config.topicDefaults(), metadata, describer, configCapacity, node.authorizer(), clock);
+        var topics = new TopicHandler(
+                config.topicDefaults(),
+                metadata,
+                describer,
+                configCapacity,
+                node.authorizer(),
+                consensus.liveness()::peers,
+                clock);
         var securityPeers = new SecurityPeers(
                 config.nodeId(),
                 consensus.host().peers().port(),

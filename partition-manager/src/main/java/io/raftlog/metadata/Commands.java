@@ -150,6 +150,17 @@ public final class Commands {
         return owned.build();
     }
 
+    /** Returns a copy of a {@link #createTopic} or {@link #alterTopic} command whose new replicas avoid these nodes. */
+    public static Command avoiding(List<Integer> silentNodes, Command topicChange) {
+        Command.Builder avoiding = topicChange.toBuilder();
+        if (avoiding.hasCreateTopic()) {
+            avoiding.getCreateTopicBuilder().addAllSilentNodes(silentNodes);
+        } else {
+            avoiding.getAlterTopicBuilder().addAllSilentNodes(silentNodes);
+        }
+        return avoiding.build();
+    }
+
     public static Command alterTopic(
             UUID topicId,
             Map<String, String> setConfigs,

@@ -51,6 +51,7 @@ public final class ReplicaPlacement {
         private int topicReplicas;
         private int topicLeaders;
         private boolean chosen;
+        private boolean silent;
 
         Load(RegisteredNode node, int rack, double placeInRack, MetadataImage image) {
             this.node = node;
@@ -141,6 +142,16 @@ public final class ReplicaPlacement {
         }
     }
 
+    /** Gives these nodes a replica only if another node would be full, or would crowd a rack. Ignores unknown ids. */
+    void avoid(List<Integer> silentNodes) {
+        for (int nodeId : silentNodes) {
+            Load load = loads.get(nodeId);
+            if (load != null) {
+                load.silent = true;
+            }
+        }
+    }
+
     /**
      * Assigns partitions one at a time, so that each assignment accounts for the earlier ones. At least
      * {@code replicationFactor} nodes must be active.
@@ -203,7 +214,7 @@ public final class ReplicaPlacement {
             Load first = picked.get(0);
             int offset = hash(first.replicas * (first.position + 1) * picked.size()) % neighbors;
             Load near = best(picked, first.position + 1, neighbors, offset);
-            if (near != null && !near.isFull() && inRack[near.rack] <= picked.size() / inRack.length) {
+            if (near != null && !near.isFull() && !near.silent && inRack[near.rack] <= picked.size() / inRack.length) {
                 return near;
             }
         }
@@ -239,6 +250,9 @@ public final class ReplicaPlacement {
         }
         if (inRack[load.rack] != inRack[other.rack]) {
             return inRack[load.rack] < inRack[other.rack];
+        }
+        if (load.silent != other.silent) {
+            return other.silent;
         }
         int byReplicas = load.compareReplicas(other);
         if (byReplicas != 0) {

@@ -45,6 +45,7 @@ final class TopicDecisions {
             return draft.refused(refusal.get());
         }
         var placement = new ReplicaPlacement(draft.before(), draft.activeNodes(), List.of(), command.getOwner(), false);
+        placement.avoid(command.getSilentNodesList());
         List<PartitionAssignment> placed = placement.place(
                 command.getPartitions(), command.getReplicationFactor(), nodeIds(command.getAssignmentsList()));
         Optional<Refusal> overCapacity = placement.refusal();
@@ -87,6 +88,7 @@ final class TopicDecisions {
             boolean adopts = !owner.equals(topic.owner());
             var placement =
                     new ReplicaPlacement(draft.before(), draft.activeNodes(), topic.partitions(), limited, adopts);
+            placement.avoid(command.getSilentNodesList());
             added = placement.place(
                     partitions - topic.partitions().size(),
                     topic.replicationFactor(),

@@ -3,6 +3,7 @@ package io.raftlog.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.metadata.plan.PlanInputs;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import java.util.HashMap;
 import java.util.List;
@@ -83,6 +84,32 @@ class PlanProperties {
                 .filteredOn(nodeIds -> nodeIds.contains(dead))
                 .allMatch(nodeIds -> nodeIds.size() == 1);
         world.assertAllRacksAreUsed("a death");
+    }
+
+    @Property(tries = 100)
+    void aSilentNodeGetsANewReplicaOnlyIfItsRackHasNoOtherNodeForIt(@ForAll long seed) {
+        World world = new World(seed, 6);
+        PlannedCluster cluster = world.cluster;
+        world.grow(world.random.nextInt(30), world.racks);
+        cluster.rebalance(world.sized());
+        List<Integer> silent = List.of(world.anyNode(), world.anyNode(), world.anyNode());
+        Command creation = cluster.creation(50, 1 + 2 * world.random.nextInt(3), List.of());
+
+        cluster.apply(Commands.avoiding(silent, creation));
+
+        world.assertAllRacksAreUsed("a creation with silent nodes");
+        MetadataImage image = cluster.image();
+        RegisteredTopic topic = image.topic(creation.getCreateTopic().getName()).orElseThrow();
+        for (List<Integer> nodeIds : topic.replicas().values()) {
+            List<String> racksWithSpare = cluster.activeNodes().stream()
+                    .filter(nodeId -> !silent.contains(nodeId) && !nodeIds.contains(nodeId))
+                    .map(image::rackOf)
+                    .toList();
+            assertThat(nodeIds).anyMatch(nodeId -> !silent.contains(nodeId));
+            assertThat(nodeIds)
+                    .filteredOn(silent::contains)
+                    .noneMatch(nodeId -> racksWithSpare.contains(image.rackOf(nodeId)));
+        }
     }
 
     @Property(tries = 100)

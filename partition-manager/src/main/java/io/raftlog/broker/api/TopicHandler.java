@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.cluster.MetadataAccess;
+import io.raftlog.broker.cluster.liveness.PeerHealth;
 import io.raftlog.broker.config.NodeConfig.TopicDefaults;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.Commands;
@@ -26,6 +27,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /**
  * Creates, alters and deletes topics. A future completes once this node's copy of the metadata shows the change.
@@ -33,12 +35,16 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Thread-safe.
  */
 public final class TopicHandler {
+    /** A shorter silence is often a pause, which must not skew a topic's placement for good. */
+    private static final long MIN_SILENCE_MS = 3_000;
+
     private final TopicDefaults defaults;
     private final MetadataAccess metadata;
     private final MetadataHandler describer;
     private final InstantSource clock;
     private final ConfigCapacity capacity;
     private final Authorizer authorizer;
+    private final Supplier<List<PeerHealth>> peers;
     /** The creations that this node has proposed and not applied yet, by topic name. */
     private final Map<String, CompletableFuture<MetadataImage>> inFlight = new ConcurrentHashMap<>();
 
@@ -48,8 +54,10 @@ public final class TopicHandler {
             MetadataHandler describer,
             ConfigCapacity capacity,
             Authorizer authorizer,
+            Supplier<List<PeerHealth>> peers,
             InstantSource clock) {
         this.authorizer = authorizer;
+        this.peers = peers;
         this.capacity = capacity;
         this.defaults = defaults;
         this.metadata = metadata;
@@ -61,8 +69,8 @@ public final class TopicHandler {
     public CompletableFuture<CreateTopicResponse> create(
             Caller caller, CreateTopicRequest request, List<List<Integer>> assignments) {
         UUID id = PartitionId.toTopicId(UUID.randomUUID());
-        Command command = Commands.ownedBy(
-                authorizer.owner(caller),
+        Command command = forPlacement(
+                caller,
                 Commands.createTopic(
                         id,
                         request.getName(),
@@ -94,6 +102,15 @@ public final class TopicHandler {
                     .setTopic(describer.describe(image, topic))
                     .build();
         });
+    }
+
+    /** Adds what the placement of new replicas needs, and only this node knows. */
+    private Command forPlacement(Caller caller, Command topicChange) {
+        List<Integer> silent = peers.get().stream()
+                .filter(peer -> peer.state() == PeerHealth.State.SUSPECTED && peer.heartbeatAgeMs() >= MIN_SILENCE_MS)
+                .map(PeerHealth::nodeId)
+                .toList();
+        return Commands.avoiding(silent, Commands.ownedBy(authorizer.owner(caller), topicChange));
     }
 
     /**
@@ -139,8 +156,8 @@ public final class TopicHandler {
             Map<String, String> after = new HashMap<>(topic.configs());
             request.getUnsetConfigsList().forEach(after::remove);
             after.putAll(request.getSetConfigsMap());
-            Command command = Commands.ownedBy(
-                    authorizer.owner(caller),
+            Command command = forPlacement(
+                    caller,
                     Commands.alterTopic(
                             topic.id(),
                             request.getSetConfigsMap(),

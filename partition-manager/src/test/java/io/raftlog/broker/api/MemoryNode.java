@@ -199,7 +199,13 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 clock);
         var configCapacity = new ConfigCapacity();
         var topics = new TopicHandler(
-                new NodeConfig.TopicDefaults(6, 3), metadata, describer, configCapacity, Authorizer.ALLOW_ALL, clock);
+                new NodeConfig.TopicDefaults(6, 3),
+                metadata,
+                describer,
+                configCapacity,
+                Authorizer.ALLOW_ALL,
+                List::of,
+                clock);
         var peers = new SecurityPeers(
                 NODE,
                 PeerPorts.DISCONNECTED,

@@ -49,6 +49,7 @@ class TopicHandlersTest {
             metadata,
             new ConfigCapacity(),
             Authorizer.ALLOW_ALL,
+            List::of,
             InstantSource.system());
 
     @Test

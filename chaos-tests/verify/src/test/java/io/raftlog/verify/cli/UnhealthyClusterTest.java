@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.PlacementDescription;
+import io.raftlog.client.admin.Topic;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
@@ -67,6 +69,21 @@ class UnhealthyClusterTest {
                         one -> assertThat(one).contains(" active ").doesNotContain("unreachable"),
                         two -> assertThat(two).contains(" active ").doesNotContain("unreachable"),
                         three -> assertThat(three).contains(" active, unreachable "));
+    }
+
+    @Test
+    void aNewTopicIsPlacedOnTheOtherNodes() {
+        NewTopic topic = NewTopic.of("single").withPartitions(PARTITIONS).withReplicationFactor(1);
+        try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
+            await().atMost(Duration.ofMinutes(1))
+                    .ignoreExceptions()
+                    .untilAsserted(() -> assertThat(client.admin()
+                                    .createTopic(topic, ChangeMode.DRY_RUN)
+                                    .join()
+                                    .partitions())
+                            .flatExtracting(Topic.Partition::replicas)
+                            .containsOnly(1, 2));
+        }
     }
 
     @Test
