@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.NodeChange;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.Slow;
 import java.nio.file.Path;
@@ -89,6 +92,33 @@ class NodeStartTest {
             assertThat(ready).hasSize(1);
         } finally {
             others.destroy();
+        }
+    }
+
+    @Slow("starts three nodes twice")
+    @Test
+    void aRemovedNodeDoesNotKeepTheOthersFromStarting() {
+        LocalCluster cluster = LocalCluster.create(folder.resolve("local"), LAYOUT);
+        try {
+            cluster.start();
+            try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
+                client.admin()
+                        .placement()
+                        .changeNode(3, NodeChange.REMOVE, ChangeMode.APPLY)
+                        .join();
+            }
+            await().atMost(TIMEOUT).until(() -> cluster.node(3).state() == LocalCluster.NodeState.STOPPED);
+            cluster.stop();
+
+            assertThat(cluster.start(TIMEOUT, ready -> {})).containsExactly(3);
+
+            assertThatThrownBy(() -> cluster.startNode(3, TIMEOUT, ready -> {}))
+                    .hasMessage("node 3 was removed from the cluster");
+            assertThat(cluster.nodes())
+                    .filteredOn(node -> node.state() == LocalCluster.NodeState.RUNNING)
+                    .hasSize(2);
+        } finally {
+            cluster.destroy();
         }
     }
 

@@ -312,14 +312,15 @@ public final class LocalCluster implements AutoCloseable {
      *
      * @param timeout the maximum time without progress. A start that keeps making progress may take much longer
      * @param progress called for each node that becomes ready
+     * @return the nodes that have exited again because the cluster has removed them; the others need them no more
      */
-    public void start(Duration timeout, Consumer<NodeReady> progress) {
+    public List<Integer> start(Duration timeout, Consumer<NodeReady> progress) {
         try (ClusterDirectory.Lock lock = lock()) {
             List<Integer> stopped = nodes().stream()
                     .filter(node -> node.state() == NodeState.STOPPED)
                     .map(NodeReport::id)
                     .toList();
-            startNodes(stopped, timeout, progress);
+            return startNodes(stopped, timeout, progress);
         }
     }
 
@@ -334,7 +335,7 @@ public final class LocalCluster implements AutoCloseable {
             if (node(id).state() != NodeState.STOPPED) {
                 throw new LocalClusterException(ErrorCode.INVALID_REQUEST, "node " + id + " is already running");
             }
-            startNodes(List.of(id), timeout, progress);
+            startOne(id, timeout, progress);
         }
     }
 
@@ -343,7 +344,7 @@ public final class LocalCluster implements AutoCloseable {
         try (ClusterDirectory.Lock lock = lock()) {
             ClusterState.Member joining = ClusterPlan.nextMember(directory.state());
             directory.write(directory.state().with(joining));
-            startNodes(List.of(joining.id()), timeout, progress);
+            startOne(joining.id(), timeout, progress);
             return joining.id();
         }
     }
@@ -352,7 +353,7 @@ public final class LocalCluster implements AutoCloseable {
     public void restart(int id, Duration timeout, Consumer<NodeReady> progress) {
         try (ClusterDirectory.Lock lock = lock()) {
             stopNodes(List.of(directory.member(id)));
-            startNodes(List.of(id), timeout, progress);
+            startOne(id, timeout, progress);
         }
     }
 
@@ -423,8 +424,10 @@ public final class LocalCluster implements AutoCloseable {
 
     /**
      * Starts these nodes and waits until all are ready. On failure, the nodes that this call started are stopped again.
+     *
+     * @return the nodes that the cluster has removed
      */
-    private void startNodes(List<Integer> ids, Duration timeout, Consumer<NodeReady> progress) {
+    private List<Integer> startNodes(List<Integer> ids, Duration timeout, Consumer<NodeReady> progress) {
         requireFreePorts(ids.stream().map(directory::member).toList());
         keys().ifPresent(keys -> keys.writeClientFiles(kafkaServers()));
         List<ClusterState.Member> started = new ArrayList<>();
@@ -439,14 +442,24 @@ public final class LocalCluster implements AutoCloseable {
                 started.add(node);
                 directory.write(directory.state().with(node));
             }
-            if (!started.isEmpty()) {
-                List<NodeAddress> addresses =
-                        started.stream().map(ClusterState.Member::address).toList();
-                new ReadinessWaiter(directory, clientConfig(addresses), started).await(timeout, progress);
+            if (started.isEmpty()) {
+                return List.of();
             }
+            List<NodeAddress> addresses =
+                    started.stream().map(ClusterState.Member::address).toList();
+            return new ReadinessWaiter(directory, clientConfig(addresses), started).await(timeout, progress);
         } catch (RuntimeException e) {
             stopNodes(started);
             throw e;
+        }
+    }
+
+    private void startOne(int id, Duration timeout, Consumer<NodeReady> progress) {
+        if (!startNodes(List.of(id), timeout, progress).isEmpty()) {
+            throw new LocalClusterException(
+                    ErrorCode.WRONG_DATA_DIRECTORY,
+                    "node " + id + " was removed from the cluster",
+                    "add a new node:  raftlog local add");
         }
     }
 

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -43,9 +45,13 @@ final class ReadinessWaiter {
     private static final int LISTENS = 1;
     private static final int RESPONDS = 2;
 
+    /** Part of a removed node's last message. Its error code would not do, because other refusals share it. */
+    private static final String REMOVED = "was removed from the cluster";
+
     private final ClusterDirectory directory;
     private final ClientConfig config;
     private final List<ClusterState.Member> pending;
+    private final Set<Integer> removed = new TreeSet<>();
     private final long startNanos = System.nanoTime();
     /** The number of milestones that each node has reached, by node id. */
     private final Map<Integer, Integer> milestones = new HashMap<>();
@@ -60,12 +66,13 @@ final class ReadinessWaiter {
     }
 
     /**
-     * Waits until all nodes are ready.
+     * Waits until all nodes are ready, or have exited because the cluster has removed them.
      *
      * @param timeout the maximum time without progress
+     * @return the removed nodes, in ascending order
      * @throws LocalClusterException if one of the nodes does not become ready
      */
-    void await(Duration timeout, Consumer<LocalCluster.NodeReady> progress) {
+    List<Integer> await(Duration timeout, Consumer<LocalCluster.NodeReady> progress) {
         @Nullable RaftlogClient client = null;
         var stall = new ProgressTimeout(timeout);
         long nextCheckNanos = startNanos;
@@ -84,6 +91,7 @@ final class ReadinessWaiter {
                     NodeSignals.sleep(POLL_INTERVAL_MS);
                 }
             }
+            return List.copyOf(removed);
         } finally {
             if (client != null) {
                 client.close();
@@ -135,9 +143,14 @@ final class ReadinessWaiter {
     }
 
     private void failIfExited() {
-        for (ClusterState.Member node : pending) {
+        for (ClusterState.Member node : List.copyOf(pending)) {
             if (node.process().filter(ProcessIdentity::isAlive).isEmpty()) {
-                throw failure(ErrorCode.NOT_READY, node, "exited before it was ready: " + exitMessage(node));
+                String message = exitMessage(node);
+                if (!message.contains(REMOVED)) {
+                    throw failure(ErrorCode.NOT_READY, node, "exited before it was ready: " + message);
+                }
+                pending.remove(node);
+                removed.add(node.id());
             }
         }
     }

@@ -111,7 +111,8 @@ final class LocalStart extends LocalSubcommand {
         Duration timeout =
                 global().timeout.compareTo(Duration.ofMinutes(1)) > 0 ? global().timeout : Duration.ofMinutes(1);
         try {
-            cluster.start(timeout, this::announce);
+            cluster.start(timeout, this::announce)
+                    .forEach(id -> say("  node " + id + "  stays stopped: it was removed from the cluster"));
         } catch (RuntimeException e) {
             if (isNew && fresh) {
                 say("the started nodes were stopped again; their logs are in " + shownDirectory());
