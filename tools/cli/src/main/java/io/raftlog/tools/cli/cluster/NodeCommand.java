@@ -293,8 +293,8 @@ public final class NodeCommand {
             List<String> lines = new ArrayList<>();
             lines.add("a node joins when it is started; as node " + join.nodeId() + ", with a file node.properties:");
             join.settings().forEach(setting -> lines.add("  " + setting));
-            lines.add("start it:             raftlog server start --config node.properties");
-            lines.add("move replicas to it:  raftlog cluster rebalance --apply");
+            lines.add("start it:                 raftlog server start --config node.properties");
+            lines.add("to give it replicas now:  raftlog cluster rebalance --apply");
             return lines;
         }
     }

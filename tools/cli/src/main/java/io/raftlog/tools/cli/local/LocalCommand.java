@@ -36,7 +36,8 @@ public final class LocalCommand {
         protected ExitCode run() {
             LocalCluster cluster = cluster();
             int id = cluster.add(START_TIMEOUT, this::announce);
-            Status.print(output(), cluster.node(id), "added; move replicas to it:  raftlog cluster rebalance --apply");
+            Status.print(
+                    output(), cluster.node(id), "added; to give it replicas now:  raftlog cluster rebalance --apply");
             return ExitCode.OK;
         }
     }
