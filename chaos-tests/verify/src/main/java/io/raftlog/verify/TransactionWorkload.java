@@ -9,8 +9,10 @@ import io.raftlog.history.Value;
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
@@ -45,6 +47,12 @@ public final class TransactionWorkload implements WorkloadClient {
     private final Journal journal;
     private final StopSignal stop;
     private final Random random;
+    /**
+     * The partitions of failed transactions, which each later one includes until it commits. Otherwise the checker would
+     * take them for unavailable until they are chosen again by chance.
+     */
+    private final Set<TopicPartition> retried = new LinkedHashSet<>();
+
     private long counter;
     private @Nullable TransactionalSender predecessor;
 
@@ -115,6 +123,7 @@ public final class TransactionWorkload implements WorkloadClient {
             written = send(sender, records);
         } catch (RaftlogException e) {
             neverCommitted(process, request, Journal.withError(Details.NONE, e));
+            retry(records);
             return false;
         }
         if (!commits) {
@@ -126,11 +135,17 @@ public final class TransactionWorkload implements WorkloadClient {
             sender.commit();
             journal.recorder().ok(process, "txn", written, Details.NONE);
             journal.counters().succeeded(0);
+            retried.clear();
             return true;
         } catch (RaftlogException e) {
             journal.failed(process, "txn", request, Details.NONE, e);
+            retry(records);
             return false;
         }
+    }
+
+    private void retry(List<Write> records) {
+        records.forEach(record -> retried.add(record.partition()));
     }
 
     /** Aborts the transaction. Returns false if the producer has failed and must be replaced. */
@@ -166,6 +181,7 @@ public final class TransactionWorkload implements WorkloadClient {
             neverCommitted(process, request, Details.NONE);
         } catch (RaftlogException e) {
             neverCommitted(process, request, Journal.withError(Details.NONE, e));
+            retry(records);
         }
     }
 
@@ -196,11 +212,13 @@ public final class TransactionWorkload implements WorkloadClient {
     }
 
     private List<Write> records() {
-        List<Write> records = new ArrayList<>();
+        List<TopicPartition> partitions = new ArrayList<>(retried);
         for (int i = 1 + random.nextInt(MAX_RECORDS); i > 0; i--) {
-            records.add(new Write(
-                    new TopicPartition(copies.topic(), random.nextInt(copies.partitions())),
-                    CheckedValue.value(FIRST_LANE + number, counter++)));
+            partitions.add(new TopicPartition(copies.topic(), random.nextInt(copies.partitions())));
+        }
+        List<Write> records = new ArrayList<>();
+        for (TopicPartition partition : partitions) {
+            records.add(new Write(partition, CheckedValue.value(FIRST_LANE + number, counter++)));
         }
         return records;
     }
