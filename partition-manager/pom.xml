@@ -123,4 +123,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>long</id>
+      <properties>
+        <!-- RepairProperties holds 96 copies of the metadata of 30,000 partitions. -->
+        <surefire.argLine>-Xmx3g</surefire.argLine>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -23,6 +23,7 @@ import net.jqwik.api.ShrinkingMode;
 /** The laws of a cluster that repairs and balances itself, checked on a {@link SimulatedCluster}. */
 class RepairProperties {
     private static final int RACKS = 3;
+    private static final int VOTERS = 5;
 
     @Property(tries = 10)
     void aNodeThatFlapsCausesNoMove(@ForAll long seed) {
@@ -73,8 +74,10 @@ class RepairProperties {
 
     /** Injects random faults, and heals all except the loss of one node. */
     static void endsBalanced(SimulatedCluster cluster, int racks, Random random) {
-        // Each observer costs as much time as the voter, so three stand for all: a prompt, a slow and an absent one.
+        // Each response is followed by a comparison of all partitions, so most observers get one only rarely.
         IntStream.of(1, 10, 200).forEach(ticks -> cluster.feed.addObserver(new Random(random.nextLong()), ticks));
+        int others = cluster.image().nodes().size() - VOTERS - 3;
+        IntStream.range(0, others).forEach(number -> cluster.feed.addObserver(new Random(number), 200));
         for (int i = 0; i < 12; i++) {
             int nodes = cluster.image().nodes().size();
             int node = random.nextInt(1, nodes + 1);
