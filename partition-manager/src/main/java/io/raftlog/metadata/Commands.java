@@ -139,26 +139,18 @@ public final class Commands {
                 .build();
     }
 
-    /** Returns a copy of a {@link #createTopic} or {@link #alterTopic} command whose new replicas count for an owner. */
-    public static Command ownedBy(String owner, Command topicChange) {
-        Command.Builder owned = topicChange.toBuilder();
-        if (owned.hasCreateTopic()) {
-            owned.getCreateTopicBuilder().setOwner(owner);
+    /**
+     * Returns a copy of a {@link #createTopic} or {@link #alterTopic} command whose new replicas count for an owner, and
+     * avoid the silent nodes.
+     */
+    public static Command placedFor(String owner, List<Integer> silentNodes, Command topicChange) {
+        Command.Builder placed = topicChange.toBuilder();
+        if (placed.hasCreateTopic()) {
+            placed.getCreateTopicBuilder().setOwner(owner).addAllSilentNodes(silentNodes);
         } else {
-            owned.getAlterTopicBuilder().setOwner(owner);
+            placed.getAlterTopicBuilder().setOwner(owner).addAllSilentNodes(silentNodes);
         }
-        return owned.build();
-    }
-
-    /** Returns a copy of a {@link #createTopic} or {@link #alterTopic} command whose new replicas avoid these nodes. */
-    public static Command avoiding(List<Integer> silentNodes, Command topicChange) {
-        Command.Builder avoiding = topicChange.toBuilder();
-        if (avoiding.hasCreateTopic()) {
-            avoiding.getCreateTopicBuilder().addAllSilentNodes(silentNodes);
-        } else {
-            avoiding.getAlterTopicBuilder().addAllSilentNodes(silentNodes);
-        }
-        return avoiding.build();
+        return placed.build();
     }
 
     public static Command alterTopic(

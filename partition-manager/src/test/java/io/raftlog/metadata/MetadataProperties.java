@@ -180,8 +180,9 @@ class MetadataProperties {
                         configs)
                 .as((id, name, partitions, factor, set) -> Commands.createdBy(
                         new TopicCreator(factor, -partitions),
-                        Commands.ownedBy(
+                        Commands.placedFor(
                                 partitions % 2 == 0 ? "User:a" : "",
+                                List.of(),
                                 Commands.createTopic(id, name, partitions, factor, set, 17, List.of()))));
         Arbitrary<Command> alter = Combinators.combine(
                         topicIds, configs, Arbitraries.integers().between(0, 9), Arbitraries.of(true, false))

@@ -95,7 +95,7 @@ class PlanProperties {
         List<Integer> silent = List.of(world.anyNode(), world.anyNode(), world.anyNode());
         Command creation = cluster.creation(50, 1 + 2 * world.random.nextInt(3), List.of());
 
-        cluster.apply(Commands.avoiding(silent, creation));
+        cluster.apply(Commands.placedFor("", silent, creation));
 
         world.assertAllRacksAreUsed("a creation with silent nodes");
         MetadataImage image = cluster.image();

@@ -37,17 +37,17 @@ class UserShareProperties {
 
     @Example
     void aUserThatFillsItsShareLeavesRoomForOthers() {
-        metadata.accept(Commands.ownedBy(FLOODER, metadata.creation("first", 75, 3)));
+        metadata.accept(Commands.placedFor(FLOODER, List.of(), metadata.creation("first", 75, 3)));
 
-        Refusal refusal = metadata.refuse(Commands.ownedBy(FLOODER, metadata.creation("second", 1, 3)));
+        Refusal refusal = metadata.refuse(Commands.placedFor(FLOODER, List.of(), metadata.creation("second", 1, 3)));
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
         assertThat(refusal.message()).contains("owner's share").doesNotContain(FLOODER);
-        metadata.refuse(Commands.ownedBy(FLOODER, metadata.partitions("first", 76, true)));
-        metadata.accept(Commands.ownedBy("User:shop", metadata.creation("orders", 18, 3)));
+        metadata.refuse(Commands.placedFor(FLOODER, List.of(), metadata.partitions("first", 76, true)));
+        metadata.accept(Commands.placedFor("User:shop", List.of(), metadata.creation("orders", 18, 3)));
         metadata.accept(metadata.partitions("first", 82, true));
         metadata.accept(Commands.deleteTopic(metadata.topic("first").id()));
-        metadata.accept(Commands.ownedBy(FLOODER, metadata.creation("second", 61, 3)));
+        metadata.accept(Commands.placedFor(FLOODER, List.of(), metadata.creation("second", 61, 3)));
     }
 
     @Example
@@ -55,7 +55,8 @@ class UserShareProperties {
         Command onOneNode = Commands.createTopic(
                 MetadataFixture.topicId(99), "t", 76, 1, Map.of(), 0, Collections.nCopies(76, List.of(1)));
 
-        assertThat(metadata.refuse(Commands.ownedBy(FLOODER, onOneNode)).message())
+        assertThat(metadata.refuse(Commands.placedFor(FLOODER, List.of(), onOneNode))
+                        .message())
                 .contains("share", "node 1");
     }
 
@@ -63,9 +64,9 @@ class UserShareProperties {
     void aTopicWithoutOwnerCountsForTheFirstUserThatAddsPartitions() {
         metadata.create("t", 70, 3);
 
-        metadata.refuse(Commands.ownedBy(FLOODER, metadata.partitions("t", 76, true)));
-        metadata.accept(Commands.ownedBy(FLOODER, metadata.partitions("t", 71, true)));
-        metadata.accept(Commands.ownedBy("User:shop", metadata.partitions("t", 75, true)));
+        metadata.refuse(Commands.placedFor(FLOODER, List.of(), metadata.partitions("t", 76, true)));
+        metadata.accept(Commands.placedFor(FLOODER, List.of(), metadata.partitions("t", 71, true)));
+        metadata.accept(Commands.placedFor("User:shop", List.of(), metadata.partitions("t", 75, true)));
 
         assertThat(metadata.topic("t").owner()).isEqualTo(FLOODER);
     }
@@ -83,10 +84,11 @@ class UserShareProperties {
                     .topic(name)
                     .map(topic -> step % 5 == 0
                             ? Commands.deleteTopic(topic.id())
-                            : Commands.ownedBy(
+                            : Commands.placedFor(
                                     owner,
+                                    List.of(),
                                     cluster.partitions(name, topic.partitions().size() + step % 23, true)))
-                    .orElseGet(() -> Commands.ownedBy(owner, cluster.creation(name, 1 + step % 37, 3))));
+                    .orElseGet(() -> Commands.placedFor(owner, List.of(), cluster.creation(name, 1 + step % 37, 3))));
         }
 
         MetadataImage image = cluster.state.image();

@@ -110,7 +110,7 @@ public final class TopicHandler {
                 .filter(peer -> peer.state() == PeerHealth.State.SUSPECTED && peer.heartbeatAgeMs() >= MIN_SILENCE_MS)
                 .map(PeerHealth::nodeId)
                 .toList();
-        return Commands.avoiding(silent, Commands.ownedBy(authorizer.owner(caller), topicChange));
+        return Commands.placedFor(authorizer.owner(caller), silent, topicChange);
     }
 
     /**

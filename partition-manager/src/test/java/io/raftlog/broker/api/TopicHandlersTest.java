@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.cluster.liveness.PeerHealth;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.RegisteredTopic;
@@ -24,6 +25,7 @@ import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftMember;
 import java.net.InetAddress;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,13 +45,14 @@ class TopicHandlersTest {
             .toList();
     private final MetadataHandler metadata =
             new MetadataHandler("c", MemoryNode.NODE, founders, Map.of(), node.metadata, node.leaders);
+    private final List<PeerHealth> peers = new ArrayList<>();
     private final TopicHandler topics = new TopicHandler(
             new NodeConfig.TopicDefaults(6, 3),
             node.metadata,
             metadata,
             new ConfigCapacity(),
             Authorizer.ALLOW_ALL,
-            List::of,
+            () -> peers,
             InstantSource.system());
 
     @Test
@@ -61,6 +64,25 @@ class TopicHandlersTest {
         assertThat(created.getEffectiveConfigsMap()).containsKey("max.message.bytes");
         assertThat(node.images.latest().topic("orders").map(RegisteredTopic::id))
                 .contains(ByteStrings.uuid(created.getTopicId()));
+    }
+
+    @Test
+    void newPartitionsAvoidASilentNodeButNotOneThatHasOnlyPaused() {
+        peers.add(new PeerHealth(2, PeerHealth.State.SUSPECTED, 500, "no heartbeat"));
+        peers.add(new PeerHealth(3, PeerHealth.State.SUSPECTED, 60_000, "no heartbeat"));
+
+        var creation = CreateTopicRequest.newBuilder().setName("orders").setReplicationFactor(1);
+        topics.create(CALLER, creation.build(), List.of()).join();
+        var growth = AlterTopicRequest.newBuilder()
+                .setName("orders")
+                .setPartitions(12)
+                .setAcceptKeyOrderBreak(true);
+        topics.alter(CALLER, growth.build(), List.of()).join();
+
+        assertThat(node.images.latest().topic("orders").orElseThrow().partitions().stream()
+                        .map(partition -> partition.replicas()))
+                .hasSize(12)
+                .containsOnly(List.of(1), List.of(2));
     }
 
     @Test
