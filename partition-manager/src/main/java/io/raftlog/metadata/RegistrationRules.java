@@ -131,7 +131,7 @@ final class RegistrationRules {
     private Decision rejoin(RegisteredNode node) {
         if (node.directoryId().equals(draft.membership().removed().get(node.nodeId()))) {
             return refuse(
-                    ErrorCode.WRONG_DATA_DIRECTORY,
+                    ErrorCode.NODE_REMOVED,
                     "node " + node.nodeId() + " was removed from the cluster; its data directory is obsolete",
                     "to rejoin the cluster, start it with an empty data.dir");
         }

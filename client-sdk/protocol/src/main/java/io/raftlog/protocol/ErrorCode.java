@@ -143,6 +143,7 @@ public enum ErrorCode {
             NO_REQUEST,
             "Replicas that must leave their node, or are missing, cannot be created elsewhere."),
     MOVES_PAUSED(4052, false, NO_REQUEST, "An operator has paused the moves of replicas, repairs included."),
+    NODE_REMOVED(4053, false, DID_NOT_HAPPEN, "The node was removed from the cluster, so its data is obsolete."),
 
     TIMED_OUT(5001, true, UNKNOWN, "The request timed out; it may have taken effect."),
     NOT_SENT(5002, true, DID_NOT_HAPPEN, "The deadline passed before anything was sent."),

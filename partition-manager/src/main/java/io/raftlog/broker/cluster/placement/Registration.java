@@ -90,7 +90,7 @@ public final class Registration {
     /** The error for a node that the cluster has removed. */
     public NodeStartException removed() {
         return new NodeStartException(
-                ErrorCode.WRONG_DATA_DIRECTORY,
+                ErrorCode.NODE_REMOVED,
                 "node " + node.nodeId() + " was removed from the cluster; its data directory is obsolete",
                 "to rejoin the cluster, start it with an empty data.dir");
     }

@@ -151,6 +151,7 @@ final class KafkaErrors {
                     RECOVERY_REFUSED,
                     MAJORITY_LOST,
                     NODE_FENCED,
+                    NODE_REMOVED,
                     TRANSACTION_OUTCOME_LOST,
                     NODE_DOWN,
                     REPAIR_BLOCKED,

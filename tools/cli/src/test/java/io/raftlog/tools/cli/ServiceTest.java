@@ -41,6 +41,7 @@ class ServiceTest {
         assertThat(List.of(
                         ErrorCode.CONFIG_BROKEN,
                         ErrorCode.WRONG_DATA_DIRECTORY,
+                        ErrorCode.NODE_REMOVED,
                         ErrorCode.ADDRESS_IN_USE,
                         ErrorCode.STOPPED_REPEATEDLY,
                         ErrorCode.ENTRY_INAPPLICABLE,

@@ -457,7 +457,7 @@ public final class LocalCluster implements AutoCloseable {
     private void startOne(int id, Duration timeout, Consumer<NodeReady> progress) {
         if (!startNodes(List.of(id), timeout, progress).isEmpty()) {
             throw new LocalClusterException(
-                    ErrorCode.WRONG_DATA_DIRECTORY,
+                    ErrorCode.NODE_REMOVED,
                     "node " + id + " was removed from the cluster",
                     "add a new node:  raftlog local add");
         }

@@ -45,9 +45,6 @@ final class ReadinessWaiter {
     private static final int LISTENS = 1;
     private static final int RESPONDS = 2;
 
-    /** Part of a removed node's last message. Its error code would not do, because other refusals share it. */
-    private static final String REMOVED = "was removed from the cluster";
-
     private final ClusterDirectory directory;
     private final ClientConfig config;
     private final List<ClusterState.Member> pending;
@@ -146,7 +143,7 @@ final class ReadinessWaiter {
         for (ClusterState.Member node : List.copyOf(pending)) {
             if (node.process().filter(ProcessIdentity::isAlive).isEmpty()) {
                 String message = exitMessage(node);
-                if (!message.contains(REMOVED)) {
+                if (!message.startsWith(ErrorCode.NODE_REMOVED.label())) {
                     throw failure(ErrorCode.NOT_READY, node, "exited before it was ready: " + message);
                 }
                 pending.remove(node);
