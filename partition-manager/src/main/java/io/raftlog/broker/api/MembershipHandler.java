@@ -8,6 +8,7 @@ import io.raftlog.metadata.ClusterMembership;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.NodeState;
+import io.raftlog.metadata.PlannedMove;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
@@ -37,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
@@ -54,7 +56,7 @@ public final class MembershipHandler {
     private final InstantSource clock;
 
     /**
-     * @param planInputs fetches the sizes and the free space for a rebalance
+     * @param planInputs fetches the silent nodes, the sizes and the free space for a plan
      * @param clock the cluster's time
      */
     public MembershipHandler(
@@ -69,17 +71,21 @@ public final class MembershipHandler {
     }
 
     public CompletableFuture<MoveReplicasResponse> move(MoveReplicasRequest request) {
-        CompletableFuture<PlanInputs> inputs = request.getEvenOut()
-                ? planInputs.apply(metadata.image())
-                : CompletableFuture.completedFuture(PlanInputs.NONE);
-        return inputs.thenCompose(known -> change(image -> commands(request, image, known), request.getDryRun()))
+        return inputsIf(request.getEvenOut())
+                .thenCompose(known -> change(image -> commands(request, image, known), request.getDryRun()))
                 .thenApply(moves ->
                         MoveReplicasResponse.newBuilder().addAllMoves(moves).build());
     }
 
+    private CompletableFuture<PlanInputs> inputsIf(boolean plans) {
+        return plans ? planInputs.apply(metadata.image()) : CompletableFuture.completedFuture(PlanInputs.NONE);
+    }
+
     private List<Command> commands(MoveReplicasRequest request, MetadataImage image, PlanInputs inputs) {
         if (request.getEvenOut()) {
-            return Commands.planMoves(RebalancePlan.moves(image, inputs, Reassignment.Reason.REQUESTED));
+            // The operator decides whether the nodes are fit for a rebalance, so a silent one is not left out.
+            return Commands.planMoves(
+                    RebalancePlan.moves(image, inputs.withoutSilence(), Reassignment.Reason.REQUESTED));
         }
         return List.of(Commands.moveReplicas(request.getMovesList().stream()
                 .map(move -> Commands.move(partition(move.getTopic(), move.getPartition(), image), move.getToList()))
@@ -112,7 +118,7 @@ public final class MembershipHandler {
             case CHANGE_UNKNOWN, UNRECOGNIZED ->
                 throw RequestException.invalid("this version does not support the requested node change");
         };
-        Function<MetadataImage, List<Command>> ifRegistered = image -> {
+        BiFunction<MetadataImage, PlanInputs, List<Command>> ifRegistered = (image, inputs) -> {
             if (image.node(nodeId).isEmpty()) {
                 throw new RequestException(
                         ErrorCode.UNKNOWN_NODE,
@@ -120,9 +126,11 @@ public final class MembershipHandler {
                                 + image.nodes().keySet(),
                         "see the nodes: raftlog node list");
             }
-            return withEvacuation(command, nodeId, image);
+            return withEvacuation(command, nodeId, image, inputs);
         };
-        return change(ifRegistered, request.getDryRun())
+        return inputsIf(request.getChange() != ChangeNodeRequest.Change.UNDRAIN
+                        && request.getChange() != ChangeNodeRequest.Change.MAINTENANCE)
+                .thenCompose(inputs -> change(image -> ifRegistered.apply(image, inputs), request.getDryRun()))
                 .thenApply(moves ->
                         ChangeNodeResponse.newBuilder().addAllMoves(moves).build());
     }
@@ -131,7 +139,7 @@ public final class MembershipHandler {
      * Returns the command, followed by the moves that empty the node if the command makes it leave. The metadata leader
      * would plan them too, but the caller is to see them, or why there are none.
      */
-    private static List<Command> withEvacuation(Command command, int nodeId, MetadataImage before) {
+    private static List<Command> withEvacuation(Command command, int nodeId, MetadataImage before, PlanInputs inputs) {
         List<Command> commands = new ArrayList<>(List.of(command));
         MetadataImage after = MetadataAccess.dryRun(before, commands);
         NodeState state = after.membership().state(nodeId);
@@ -149,9 +157,15 @@ public final class MembershipHandler {
                             + ", starting with " + after.nameOf(stranded.get(0)),
                     "add a node first: raftlog local add, or start a server with a new node.id");
         }
-        commands.addAll(Commands.planMoves(
-                plan.moves().stream().filter(move -> move.leaves(nodeId)).toList()));
+        // If some replica has no receiver that responds and has room, its move is queued anyway, and waits for one.
+        List<PlannedMove> all = movesOff(nodeId, plan);
+        List<PlannedMove> feasible = movesOff(nodeId, RepairPlan.of(after, inputs));
+        commands.addAll(Commands.planMoves(feasible.size() < all.size() ? all : feasible));
         return commands;
+    }
+
+    private static List<PlannedMove> movesOff(int nodeId, RepairPlan plan) {
+        return plan.moves().stream().filter(move -> move.leaves(nodeId)).toList();
     }
 
     private long maintenanceEnd(long durationMs) {

@@ -36,6 +36,11 @@ public record PlanInputs(
         this(silent, roomBytes, sizes, leaders, false);
     }
 
+    /** Returns a copy in which all nodes respond. */
+    public PlanInputs withoutSilence() {
+        return new PlanInputs(Set.of(), roomBytes, sizes, leaders);
+    }
+
     long roomOn(int nodeId) {
         return roomBytes.getOrDefault(nodeId, Long.MAX_VALUE);
     }

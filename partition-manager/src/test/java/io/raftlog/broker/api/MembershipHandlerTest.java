@@ -4,16 +4,45 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.NodeState;
+import io.raftlog.metadata.plan.PlanInputs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.v1.ChangeNodeRequest;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MembershipHandlerTest {
     private final MemoryNode node = new MemoryNode();
+
+    @Test
+    void aDrainAvoidsASilentNode() {
+        assertThat(receiversOfADrain(Set.of(3), Map.of())).containsOnly(1);
+    }
+
+    @Test
+    void aDrainAvoidsAFullNode() {
+        assertThat(receiversOfADrain(Set.of(), Map.of(1, 0L))).containsOnly(3);
+    }
+
+    @Test
+    void aDrainIsQueuedIfNoNodeCanReceiveNow() {
+        assertThat(receiversOfADrain(Set.of(3), Map.of(1, 0L))).hasSize(4);
+    }
+
+    /** Drains node 2, which has the only replica of four partitions. */
+    private List<Integer> receiversOfADrain(Set<Integer> silent, Map<Integer, Long> roomBytes) {
+        node.apply(
+                Commands.createTopic(PartitionId.toTopicId(new UUID(1, 0)), "orders", 12, 1, Map.of(), 0, List.of()));
+        node.planInputs = new PlanInputs(silent, roomBytes, Map.of(), PlanInputs.NONE.leaders());
+        var drain = ChangeNodeRequest.newBuilder().setNodeId(2).setChange(ChangeNodeRequest.Change.DRAIN);
+        return node.membership().changeNode(drain.build()).join().getMovesList().stream()
+                .flatMap(move -> move.getToList().stream())
+                .toList();
+    }
 
     /** @param steps how many steps of the rebuild are done; -1 for an intact replica */
     @ParameterizedTest

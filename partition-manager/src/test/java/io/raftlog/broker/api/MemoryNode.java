@@ -112,6 +112,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     /** If present, supplies the exception with which every proposal fails. */
     Optional<Supplier<Throwable>> failure = Optional.empty();
 
+    PlanInputs planInputs = PlanInputs.NONE;
+
     public volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
     public MemoryNode() {
@@ -165,15 +167,15 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
         return new PartitionLeaders(NODE, this, reported, suspected::contains, this, executor, () -> nanos);
     }
 
-    /** Creates all handlers. {@code groups} is the coordinator of a node that does not lead the metadata group. */
     MembershipHandler membership() {
         return new MembershipHandler(
                 metadata,
                 new NodeLevels(node -> 1),
-                image -> CompletableFuture.completedFuture(PlanInputs.NONE),
+                image -> CompletableFuture.completedFuture(planInputs),
                 InstantSource.system());
     }
 
+    /** Creates all handlers. {@code groups} is the coordinator of a node that does not lead the metadata group. */
     public Handlers handlers(HostedGroups groups) {
         InstantSource clock = InstantSource.system();
         var listOffsets = new ListOffsetsHandler(routing, Duration.ofSeconds(30), Runnable::run, () -> 0);

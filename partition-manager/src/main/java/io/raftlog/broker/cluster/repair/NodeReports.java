@@ -16,7 +16,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -58,17 +57,16 @@ public record NodeReports(
         return port.serveCalls(METHOD, request -> CompletableFuture.supplyAsync(this::own, executor));
     }
 
-    /**
-     * Fetches the sizes and the free space for a plan that an operator has asked for. The operator decides whether the
-     * nodes are fit for it, so one that does not answer is not left out.
-     */
+    /** Fetches the inputs of a plan that an operator has asked for. A node that sends no report is silent. */
     public CompletableFuture<PlanInputs> planInputs(MetadataImage image) {
         return fetch(image.nodes().keySet())
                 .thenApplyAsync(
                         nodes -> {
                             ClusterReport reports = ClusterReport.of(nodes);
                             return new PlanInputs(
-                                    Set.of(),
+                                    image.nodes().keySet().stream()
+                                            .filter(node -> !nodes.containsKey(node))
+                                            .collect(Collectors.toUnmodifiableSet()),
                                     reports.roomBytes(nodes.keySet()),
                                     reports.sizes(),
                                     PlanInputs.NONE.leaders());
