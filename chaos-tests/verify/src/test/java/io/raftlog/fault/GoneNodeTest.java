@@ -32,7 +32,13 @@ class GoneNodeTest {
     private boolean isReplaced(int nodeCount, Set<Integer> voters) {
         List<ClusterDescription.Node> nodes = IntStream.rangeClosed(1, nodeCount)
                 .mapToObj(id -> new ClusterDescription.Node(
-                        id, new NodeAddress("localhost", 9000 + id), Optional.empty(), "", "", voters.contains(id)))
+                        id,
+                        new NodeAddress("localhost", 9000 + id),
+                        Optional.empty(),
+                        "",
+                        "",
+                        voters.contains(id),
+                        Optional.empty()))
                 .toList();
         return fault.isReplacedAsVoter(new ClusterDescription("cluster", OptionalInt.empty(), nodes));
     }

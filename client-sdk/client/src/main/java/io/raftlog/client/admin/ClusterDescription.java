@@ -1,6 +1,7 @@
 package io.raftlog.client.admin;
 
 import io.raftlog.model.NodeAddress;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -26,6 +27,7 @@ public record ClusterDescription(String clusterId, OptionalInt metadataLeader, L
      * @param unreachable why there is no status; empty if there is one
      * @param rack the node's {@code node.rack}; empty if it has none, or has not joined yet
      * @param voter whether the node votes in the metadata group
+     * @param maintenanceUntil the end of the node's maintenance; empty if it is not in maintenance
      */
     public record Node(
             int nodeId,
@@ -33,7 +35,8 @@ public record ClusterDescription(String clusterId, OptionalInt metadataLeader, L
             Optional<NodeStatus> status,
             String unreachable,
             String rack,
-            boolean voter) {
+            boolean voter,
+            Optional<Instant> maintenanceUntil) {
         public boolean reachable() {
             return status.isPresent();
         }

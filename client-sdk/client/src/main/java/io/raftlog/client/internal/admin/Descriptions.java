@@ -40,6 +40,11 @@ public final class Descriptions {
         return id == 0 ? OptionalInt.empty() : OptionalInt.of(id);
     }
 
+    static Optional<Instant> maintenanceUntil(NodeInfo node) {
+        long untilMs = node.getMaintenanceUntilMs();
+        return untilMs == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(untilMs));
+    }
+
     static TopicDescription topic(
             CachedTopic view, Map<PartitionId, ReplicaStatus> leaders, List<NodeStatus> nodes, CachedCluster cluster) {
         Topic topic = topic(view);

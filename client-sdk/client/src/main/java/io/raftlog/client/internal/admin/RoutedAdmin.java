@@ -225,7 +225,8 @@ public final class RoutedAdmin implements Admin {
                                                 .refusal()
                                                 .message(),
                                 view.member(node.getKey()).getRack(),
-                                view.member(node.getKey()).getVoter())))
+                                view.member(node.getKey()).getVoter(),
+                                Descriptions.maintenanceUntil(view.member(node.getKey())))))
                 .toList();
         Stream<ClusterDescription.Node> awaited = view.awaited().entrySet().stream()
                 .map(node -> new ClusterDescription.Node(
@@ -234,7 +235,8 @@ public final class RoutedAdmin implements Admin {
                         Optional.empty(),
                         "it has not joined the cluster yet",
                         "",
-                        true));
+                        true,
+                        Optional.empty()));
         return Futures.all(futures)
                 .thenApply(nodes -> new ClusterDescription(
                         view.clusterId(),

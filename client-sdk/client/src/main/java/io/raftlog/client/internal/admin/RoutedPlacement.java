@@ -21,10 +21,8 @@ import io.raftlog.protocol.v1.PartitionInfo;
 import io.raftlog.protocol.v1.PauseMovesRequest;
 import io.raftlog.protocol.v1.TopicInfo;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -144,9 +142,7 @@ final class RoutedPlacement implements Placement {
                 (int) partitions.stream()
                         .filter(partition -> partition.getLeaderId() == node.getNodeId())
                         .count(),
-                node.getMaintenanceUntilMs() == 0
-                        ? Optional.empty()
-                        : Optional.of(Instant.ofEpochMilli(node.getMaintenanceUntilMs())));
+                Descriptions.maintenanceUntil(node));
     }
 
     private static List<ReplicaMove> moves(List<io.raftlog.protocol.v1.ReplicaMove> moves) {

@@ -10,6 +10,7 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -87,7 +88,8 @@ public record HealthView(
                 leaderless,
                 underReplicated,
                 reasons,
-                Stream.concat(notices(cluster, Severity.WARNING).stream(), racks.warnings().stream())
+                Stream.of(notices(cluster, Severity.WARNING), maintenance(cluster), racks.warnings())
+                        .flatMap(List::stream)
                         .toList(),
                 notices(cluster, Severity.RESOLVED),
                 cluster.nodes().stream()
@@ -121,6 +123,16 @@ public record HealthView(
                 .flatMap(status -> status.notices().stream())
                 .filter(notice -> notice.severity() == severity)
                 .map(NodeNotice::message)
+                .toList();
+    }
+
+    private static List<String> maintenance(ClusterDescription cluster) {
+        return cluster.nodes().stream()
+                .flatMap(node -> node.maintenanceUntil().stream()
+                        .map(until -> "node " + node.nodeId() + " is in maintenance until "
+                                + until.truncatedTo(ChronoUnit.SECONDS)
+                                + ", so its replicas are not created elsewhere; end it:  raftlog node maintenance "
+                                + node.nodeId() + " --end"))
                 .toList();
     }
 

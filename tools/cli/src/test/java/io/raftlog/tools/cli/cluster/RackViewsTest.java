@@ -101,7 +101,8 @@ class RackViewsTest {
                                 Optional.of(ready(id)),
                                 "",
                                 racks[id - 1],
-                                id <= 3))
+                                id <= 3,
+                                Optional.empty()))
                         .toList());
     }
 

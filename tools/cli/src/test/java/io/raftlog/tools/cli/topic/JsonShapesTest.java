@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 
 /** Pins the exact JSON output of commands, because scripts depend on it. */
@@ -96,9 +97,34 @@ class JsonShapesTest {
                                     40)),
                             "",
                             "",
-                            true),
+                            true,
+                            Optional.empty()),
                     new ClusterDescription.Node(
-                            3, new NodeAddress("127.0.0.1", 9403), Optional.empty(), "refused", "", true)));
+                            3,
+                            new NodeAddress("127.0.0.1", 9403),
+                            Optional.empty(),
+                            "refused",
+                            "",
+                            true,
+                            Optional.empty())));
+
+    @Test
+    void healthNamesANodeInMaintenance() {
+        var away = new ClusterDescription.Node(
+                3,
+                new NodeAddress("127.0.0.1", 9403),
+                Optional.empty(),
+                "refused",
+                "",
+                true,
+                Optional.of(Instant.ofEpochMilli(1_500)));
+
+        assertThat(HealthView.of(new ClusterDescription("c1", OptionalInt.of(1), List.of(away)), List.of())
+                        .warnings())
+                .singleElement(InstanceOfAssertFactories.STRING)
+                .startsWith("node 3 is in maintenance until 1970-01-01T00:00:01Z")
+                .endsWith("raftlog node maintenance 3 --end");
+    }
 
     @Test
     void aReplicaMoveNamesItsPartitionAndItsState() {
@@ -337,7 +363,7 @@ class JsonShapesTest {
                 "c1",
                 OptionalInt.of(2),
                 List.of(new ClusterDescription.Node(
-                        2, new NodeAddress("127.0.0.1", 9402), Optional.of(node), "", "", true)));
+                        2, new NodeAddress("127.0.0.1", 9402), Optional.of(node), "", "", true, Optional.empty())));
         Topic topic = new Topic(
                 "orders",
                 ID,
@@ -386,7 +412,7 @@ class JsonShapesTest {
                 "c1",
                 OptionalInt.of(2),
                 List.of(new ClusterDescription.Node(
-                        2, new NodeAddress("127.0.0.1", 9402), Optional.of(status), "", "", true)));
+                        2, new NodeAddress("127.0.0.1", 9402), Optional.of(status), "", "", true, Optional.empty())));
 
         assertThat(HealthView.of(one, List.of()))
                 .isEqualTo(new HealthView(
