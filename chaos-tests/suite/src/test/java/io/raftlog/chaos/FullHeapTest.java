@@ -74,6 +74,9 @@ class FullHeapTest {
     private static final int CONCURRENCY = 64;
     private static final Set<HeapShare> STATE = EnumSet.range(HeapShare.REPLICAS, HeapShare.FETCH_SESSIONS);
 
+    /** Classes that have instances only during a checkpoint of the metadata, or while a lag is computed. */
+    private static final List<String> BUSY = List.of("MetadataStateMachine$SnapshotCheckpoint", "GroupOffsets$Offset");
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
@@ -100,11 +103,11 @@ class FullHeapTest {
         printHeap("the start");
 
         fillState();
-        long stateBytes = printHeap("all state");
+        long stateBytes = heapAtRest("all state");
         softly.assertThat(stateBytes).isLessThan(bytes(STATE) + bytes(Set.of(HeapShare.BASE)));
 
         fillConnections();
-        softly.assertThat(printHeap("all connections") - stateBytes)
+        softly.assertThat(heapAtRest("all connections") - stateBytes)
                 .isLessThan(bytes(EnumSet.range(HeapShare.KAFKA_CONNECTIONS, HeapShare.GRPC_CALLS)));
 
         List<CompletableFuture<Void>> floods = Stream.of(
@@ -312,10 +315,20 @@ class FullHeapTest {
     }
 
     /**
-     * Returns the node's live heap in bytes. Also prints it, because the code's memory estimates are based on these
-     * numbers.
+     * Returns the node's live heap in bytes, once it writes no checkpoint and computes no lag. Both take heap that has
+     * no share. Each scrape of the metrics may start a report on the lag of all groups, which outlasts it by seconds.
      */
-    private long printHeap(String after) throws IOException {
+    private long heapAtRest(String after) {
+        return totalBytes(await().atMost(Duration.ofMinutes(2))
+                .pollInSameThread()
+                .until(() -> printHeap(after), histogram -> !isBusy(histogram)));
+    }
+
+    /**
+     * Returns the class histogram of the node's live heap. Also prints the total, because the code's memory estimates
+     * are based on these numbers.
+     */
+    private String printHeap(String after) throws IOException {
         Process jcmd = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
                         cluster.node(1).pid().orElseThrow().toString(),
@@ -325,8 +338,20 @@ class FullHeapTest {
         assertThat(histogram)
                 .as("the heap of a node that still runs; see %s", folder)
                 .contains("Total");
-        long bytes = Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
-        System.out.printf(Locale.ROOT, "%,d KiB of live heap after %s%n", bytes >> 10, after);
-        return bytes;
+        System.out.printf(
+                Locale.ROOT,
+                "%,d KiB of live heap after %s%s%n",
+                totalBytes(histogram) >> 10,
+                after,
+                isBusy(histogram) ? ", while busy" : "");
+        return histogram;
+    }
+
+    private static boolean isBusy(String histogram) {
+        return histogram.lines().anyMatch(line -> BUSY.stream().anyMatch(line::endsWith));
+    }
+
+    private static long totalBytes(String histogram) {
+        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
     }
 }
