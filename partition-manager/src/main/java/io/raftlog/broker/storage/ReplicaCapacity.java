@@ -35,6 +35,12 @@ public record ReplicaCapacity(int replicas, String limit) {
     /** The threads reserved for the node itself and for clients. */
     private static final int OTHER_THREADS = 250;
 
+    /** Each thread maps its stack and a guard area. About 11 mappings per replica were measured. */
+    private static final int MAPPINGS_PER_REPLICA = 2 * THREADS_PER_REPLICA;
+
+    /** The memory mappings reserved for the JVM, its libraries and the other threads. */
+    private static final int OTHER_MAPPINGS = 2_000;
+
     /** The heap budgeted per replica, including some entries of its Raft log. */
     private static final long HEAP_PER_REPLICA = NodeBudgets.IDLE_REPLICA_BYTES + (8 << 10);
 
@@ -58,6 +64,7 @@ public record ReplicaCapacity(int replicas, String limit) {
         return of(
                 OpenFileLimit.now(),
                 threads,
+                read(Path.of("/proc/sys/vm/max_map_count")),
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getMax(),
                 ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
                         ? system.getTotalMemorySize()
@@ -93,10 +100,11 @@ public record ReplicaCapacity(int replicas, String limit) {
 
     /**
      * @param threads the thread limit of this process
+     * @param mappings the limit on the memory mappings of this process
      * @param heap the maximum heap size in bytes
      * @param memory the memory of the machine or container in bytes
      */
-    static ReplicaCapacity of(OpenFileLimit files, long threads, long heap, long memory) {
+    static ReplicaCapacity of(OpenFileLimit files, long threads, long mappings, long heap, long memory) {
         return Stream.of(
                         new ReplicaCapacity(
                                 files.replicas(),
@@ -104,6 +112,9 @@ public record ReplicaCapacity(int replicas, String limit) {
                         new ReplicaCapacity(
                                 atLeastOne((threads - OTHER_THREADS) / THREADS_PER_REPLICA),
                                 threads + " threads (TasksMax= of its systemd unit, or the container's limit of pids)"),
+                        new ReplicaCapacity(
+                                atLeastOne((mappings - OTHER_MAPPINGS) / MAPPINGS_PER_REPLICA),
+                                mappings + " memory mappings (sysctl vm.max_map_count)"),
                         new ReplicaCapacity(
                                 atLeastOne(HeapShare.REPLICAS.bytes(heap) / HEAP_PER_REPLICA),
                                 (heap >> 20) + " MiB of heap (-Xmx in RAFTLOG_JAVA_OPTS)"),

@@ -25,6 +25,16 @@ class ReplicaCapacityTest {
                 .contains("-Xmx");
     }
 
+    /** 65,530 is the default of Linux. */
+    @Test
+    void memoryMappingsLimitALargeNode() {
+        ReplicaCapacity capacity =
+                ReplicaCapacity.of(new OpenFileLimit(MANY, 100), MANY, 65_530, LARGE, Long.MAX_VALUE);
+
+        assertThat(capacity.replicas()).isEqualTo(5_294);
+        assertThat(capacity.limit()).contains("vm.max_map_count");
+    }
+
     @Test
     void theConfiguredLimitCapsTheCapacityThatIsLogged() {
         assertThat(of(MANY, MANY, LARGE).atMost(1_000).replicas()).isEqualTo(1_000);
@@ -45,7 +55,7 @@ class ReplicaCapacityTest {
 
     @Test
     void replicasTakeTheirShareOfTheHeapAndHalfOfTheMemory() {
-        ReplicaCapacity container = ReplicaCapacity.of(new OpenFileLimit(MANY, 100), MANY, LARGE, 1_200 << 20);
+        ReplicaCapacity container = ReplicaCapacity.of(new OpenFileLimit(MANY, 100), MANY, MANY, LARGE, 1_200 << 20);
 
         assertThat(of(MANY, MANY, 384 << 20).replicas()).isEqualTo(1_008);
         assertThat(container.replicas()).isEqualTo(1_024);
@@ -74,6 +84,6 @@ class ReplicaCapacityTest {
     }
 
     private static ReplicaCapacity of(long files, long threads, long heap) {
-        return ReplicaCapacity.of(new OpenFileLimit(files, 100), threads, heap, Long.MAX_VALUE);
+        return ReplicaCapacity.of(new OpenFileLimit(files, 100), threads, MANY, heap, Long.MAX_VALUE);
     }
 }
