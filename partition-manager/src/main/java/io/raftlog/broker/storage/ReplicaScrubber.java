@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -69,7 +69,7 @@ final class ReplicaScrubber {
 
     /** Verifies at most one replica. Returns the delay before the next run. */
     Duration run(MetadataImage image) {
-        List<PartitionReplica> open = List.copyOf(replicas.get());
+        Set<PartitionReplica> open = new LinkedHashSet<>(replicas.get());
         verifiedAt.keySet().retainAll(open);
         damaged.retainAll(open);
         // A replica whose files were replaced is no longer damaged.

@@ -26,6 +26,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.AlreadyExistsException;
+import org.apache.ratis.protocol.exceptions.GroupMismatchException;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -69,7 +70,7 @@ final class GroupLifecycle {
     synchronized void open(UUID groupId, RaftGroup group, ReplicaHistory history) throws IOException {
         requireNotClosing(groupId);
         closes.cancelExpectation(groupId);
-        if (openGroups().contains(groupId)) {
+        if (isOpen(groupId)) {
             return;
         }
         if (isHosted(groupId)) {
@@ -213,7 +214,7 @@ final class GroupLifecycle {
         return bounded.of("the Raft server", () -> {
             List<RaftServer.Division> hosted = divisions().toList();
             List<RaftServer.Division> open =
-                    hosted.stream().filter(GroupLifecycle::isOpen).toList();
+                    hosted.stream().filter(GroupLifecycle::isUsable).toList();
             server.close();
             hosted.forEach(division -> machine(division).logClosed());
             return open.stream()
@@ -228,7 +229,7 @@ final class GroupLifecycle {
      */
     Set<UUID> openGroups() {
         return divisions()
-                .filter(GroupLifecycle::isOpen)
+                .filter(GroupLifecycle::isUsable)
                 .map(GroupLifecycle::groupId)
                 .collect(Collectors.toUnmodifiableSet());
     }
@@ -243,7 +244,16 @@ final class GroupLifecycle {
         });
     }
 
-    private static boolean isOpen(RaftServer.Division division) {
+    /** Whether the group is one of {@link #openGroups}. */
+    boolean isOpen(UUID groupId) {
+        try {
+            return isUsable(server.getDivision(RaftGroupId.valueOf(groupId)));
+        } catch (IOException | IllegalStateException notOpen) {
+            return false;
+        }
+    }
+
+    private static boolean isUsable(RaftServer.Division division) {
         try {
             return division.getInfo().isAlive()
                     && !division.getRaftConf().getAllPeers().isEmpty();
@@ -257,8 +267,12 @@ final class GroupLifecycle {
     }
 
     private boolean isHosted(UUID groupId) {
-        return StreamSupport.stream(server.getGroupIds().spliterator(), false)
-                .anyMatch(id -> id.getUuid().equals(groupId));
+        try {
+            server.getDivision(RaftGroupId.valueOf(groupId));
+            return true;
+        } catch (IOException | IllegalStateException failure) {
+            return !(failure instanceof GroupMismatchException);
+        }
     }
 
     private static void requireSuccess(RaftClientReply reply) throws IOException {

@@ -331,6 +331,11 @@ public final class RaftHost implements AutoCloseable {
         return lifecycle.openGroups();
     }
 
+    /** Whether the group is one of {@link #groups}. */
+    public boolean isOpen(UUID groupId) {
+        return lifecycle.isOpen(groupId);
+    }
+
     /** Returns the group's status, or empty if the group is not open on this node. */
     public Optional<RaftGroupStatus> status(UUID groupId) {
         try {

@@ -43,16 +43,11 @@ public enum GroupPresence {
     }
 
     static GroupPresence at(RaftServer server, RaftGroupId groupId) {
-        for (RaftGroupId known : server.getGroupIds()) {
-            if (known.equals(groupId)) {
-                try {
-                    return of(server.getDivision(groupId));
-                } catch (IOException | IllegalStateException opening) {
-                    return ABSENT;
-                }
-            }
+        try {
+            return of(server.getDivision(groupId));
+        } catch (IOException | IllegalStateException notOpen) {
+            return ABSENT;
         }
-        return ABSENT;
     }
 
     /** Throws {@link IllegalStateException} until the group's log is open. */

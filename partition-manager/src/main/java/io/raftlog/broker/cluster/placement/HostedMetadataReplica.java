@@ -23,7 +23,7 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
         implements MetadataReplica.Group {
     @Override
     public boolean isOpen() {
-        return host.groups().contains(groupId);
+        return host.isOpen(groupId);
     }
 
     @Override
