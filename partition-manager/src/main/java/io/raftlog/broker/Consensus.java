@@ -22,6 +22,8 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.GroupNames;
 import io.raftlog.broker.storage.DataDirectory;
+import io.raftlog.broker.storage.OpenFileGuard;
+import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.broker.storage.SeedReceiver;
 import io.raftlog.broker.storage.SeedSender;
 import io.raftlog.format.Format;
@@ -85,7 +87,10 @@ record Consensus(
                 new MetadataFreshness(() -> images.latest().version(), System::nanoTime);
         Liveness liveness = watchPeers(node, host, metadataGroupId, freshness);
         RaftGroups groups = new HostGroups(
-                host, config.addresses().raftAdvertised(), id -> id != config.nodeId() && liveness.mayLead(id));
+                host,
+                config.addresses().raftAdvertised(),
+                new OpenFileGuard(OpenFileLimit::now, System::nanoTime),
+                id -> id != config.nodeId() && liveness.mayLead(id));
         QuarantinedReplicas quarantined = new QuarantinedReplicas(
                 config.nodeId(), storage.directory().raft(), metadataGroupId, groups, images::latest);
         node.notices().add(quarantined::notices);

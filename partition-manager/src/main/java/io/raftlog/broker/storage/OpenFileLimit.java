@@ -81,9 +81,17 @@ public record OpenFileLimit(long max, long open) {
         }
     }
 
+    boolean hasRoomForReplica() {
+        return max - open >= 4 * PER_REPLICA;
+    }
+
+    OpenFileLimit plusReplica() {
+        return new OpenFileLimit(max, open + PER_REPLICA);
+    }
+
     /** Throws if opening one more replica could leave the open replicas without free descriptors. */
-    public void requireRoomForReplica() throws IOException {
-        if (max - open < 4 * PER_REPLICA) {
+    void requireRoomForReplica() throws IOException {
+        if (!hasRoomForReplica()) {
             throw new IOException("this process has " + open + " files open and may have " + max
                     + ": raise the limit (ulimit -n, or LimitNOFILE= of its systemd unit) and start the node again");
         }

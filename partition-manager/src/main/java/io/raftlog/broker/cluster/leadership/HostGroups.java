@@ -1,6 +1,6 @@
 package io.raftlog.broker.cluster.leadership;
 
-import io.raftlog.broker.storage.OpenFileLimit;
+import io.raftlog.broker.storage.OpenFileGuard;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.RaftGroupMembership;
 import io.raftlog.raft.RaftGroupStatus;
@@ -26,10 +26,11 @@ import java.util.function.IntPredicate;
  * @param ownAddress where other nodes reach this node's Raft port
  * @param isRunningPeer tests whether a node is a peer that is running and eligible for leadership
  */
-public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isRunningPeer) implements RaftGroups {
+public record HostGroups(RaftHost host, NodeAddress ownAddress, OpenFileGuard files, IntPredicate isRunningPeer)
+        implements RaftGroups {
     @Override
     public void add(UUID groupId, List<RaftMember> members, ReplicaHistory history) throws IOException {
-        OpenFileLimit.now().requireRoomForReplica();
+        files.admitReplica();
         host.addGroup(groupId, members, history);
         if (history == ReplicaHistory.NEW && isRunningPeer.test(members.get(0).nodeId())) {
             host.yieldFirstElection(groupId);
@@ -38,7 +39,7 @@ public record HostGroups(RaftHost host, NodeAddress ownAddress, IntPredicate isR
 
     @Override
     public void join(UUID groupId, List<RaftMember> voters) throws IOException {
-        OpenFileLimit.now().requireRoomForReplica();
+        files.admitReplica();
         host.joinGroup(groupId, voters, ownAddress);
     }
 
