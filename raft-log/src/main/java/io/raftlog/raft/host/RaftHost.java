@@ -7,6 +7,7 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.FailStop;
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.GroupQuarantinedException;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftGroupHandle;
@@ -128,6 +129,7 @@ public final class RaftHost implements AutoCloseable {
     private final LeadershipTransfers transfers;
     private final RaftPeers peers;
     private final ProposalRouter proposals = new ProposalRouter(this::raftServer);
+    private final GroupActivity activity = new GroupActivity(System::nanoTime);
     private final PausedGroups paused = new PausedGroups();
     private final NewReplicaVotes newReplicas = new NewReplicaVotes();
     private final ExpectedCloses closes = new ExpectedCloses();
@@ -140,7 +142,7 @@ public final class RaftHost implements AutoCloseable {
         EntrySizes.check(properties);
         this.gate = gate;
         this.checkpointer = new Checkpointer(config.raftLog());
-        this.machines = new StateMachines(config, properties, gate, closes, checkpointer);
+        this.machines = new StateMachines(config, properties, gate, closes, checkpointer, activity);
         this.server = RaftServer.newBuilder()
                 .setServerId(PeerIds.of(config.nodeId()))
                 .setProperties(properties)
@@ -153,6 +155,7 @@ public final class RaftHost implements AutoCloseable {
                                 config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT),
                                 proposals::handle,
                                 this::confirmsVote,
+                                activity::leadershipChanged,
                                 paused,
                                 newReplicas,
                                 config.nodes())
@@ -207,6 +210,10 @@ public final class RaftHost implements AutoCloseable {
 
     public RaftServer raftServer() {
         return server;
+    }
+
+    public GroupActivity activity() {
+        return activity;
     }
 
     /** The estimated heap bytes that all partition replicas and their Raft logs use. */

@@ -1,5 +1,6 @@
 package io.raftlog.raft.host;
 
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.checkpoint.Checkpointer;
@@ -26,6 +27,7 @@ final class StateMachines implements AutoCloseable {
     private final GatedGroups gate;
     private final ExpectedCloses closes;
     private final Checkpointer checkpointer;
+    private final GroupActivity activity;
     private final ExecutorService reads = DataThreads.reading();
     private final ExecutorService forces = DataThreads.forcing();
     private final AtomicLong unreplicated = new AtomicLong();
@@ -35,12 +37,14 @@ final class StateMachines implements AutoCloseable {
             RaftProperties properties,
             GatedGroups gate,
             ExpectedCloses closes,
-            Checkpointer checkpointer) {
+            Checkpointer checkpointer,
+            GroupActivity activity) {
         this.config = config;
         this.properties = properties;
         this.gate = gate;
         this.closes = closes;
         this.checkpointer = checkpointer;
+        this.activity = activity;
     }
 
     /** Called by Ratis when it opens a group, which must have passed the start gate. */
@@ -49,7 +53,7 @@ final class StateMachines implements AutoCloseable {
         ReplicatedStateMachine machine = admitted.machine();
         EntrySizes.check(machine, properties);
         BooleanSupplier closingExpected = () -> closes.expects(groupId.getUuid());
-        return machine instanceof LogBackedStateMachine logBacked
+        RatisStateMachine adapter = machine instanceof LogBackedStateMachine logBacked
                 ? new RatisLogBackedStateMachine(
                         logBacked,
                         admitted.mark(),
@@ -65,6 +69,8 @@ final class StateMachines implements AutoCloseable {
                         closingExpected,
                         checkpointer,
                         config.clusterLevel());
+        adapter.reportTo(activity);
+        return adapter;
     }
 
     long unreplicatedBytes() {

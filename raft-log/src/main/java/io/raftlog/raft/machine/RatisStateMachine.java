@@ -2,6 +2,7 @@ package io.raftlog.raft.machine;
 
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.InapplicableEntryException;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.ReplicatedStateMachine;
@@ -72,6 +73,7 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     private final DurableMark mark;
     private @Nullable RatisGroup group;
     private Runnable unregisterTimer = () -> {};
+    private GroupActivity activity = new GroupActivity(System::nanoTime);
     private volatile @Nullable GroupCheckpoints checkpoints;
     /** The group's directory; empty until the group is initialized. */
     private volatile Optional<GroupDirectory> directory = Optional.empty();
@@ -100,6 +102,11 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         this.closingExpected = closingExpected;
         this.checkpointer = checkpointer;
         this.clusterLevel = clusterLevel;
+    }
+
+    /** Sets the receiver of this group's events. Call this before the group is opened. */
+    public final void reportTo(GroupActivity nodeActivity) {
+        activity = nodeActivity;
     }
 
     @Override
@@ -255,6 +262,7 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         LogEntryProto entry = transaction.getLogEntry();
         ByteString command = entry.getStateMachineLogEntry().getLogData();
         var reply = new CompletableFuture<Message>();
+        activity.used(group().id());
         orHalt("apply of entry " + entry.getIndex(), () -> {
             var result = apply(new EntryPosition(entry.getTerm(), entry.getIndex()), Bytes.buffer(command));
             updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
@@ -356,11 +364,13 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         if (!group().info().isLeader() || electedTerm > term) {
             machine.leaderLost();
         }
+        activity.leadershipChanged(group().id());
     }
 
     @Override
     public void notifyNotLeader(Collection<TransactionContext> pendingEntries) throws IOException {
         orHalt("end of leadership", machine::leaderLost);
+        activity.leadershipChanged(group().id());
         ClosingLeader.awaitCurrentEvent(group().division());
     }
 
@@ -368,7 +378,9 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId newLeader) {
         if (!self.getPeerId().equals(newLeader)) {
             orHalt("end of leadership", machine::leaderLost);
+            activity.leaderElected(group().id(), PeerIds.nodeId(newLeader));
         } else {
+            activity.leaderElected(group().id(), PeerIds.nodeId(newLeader));
             // A new leader's vote for itself must be durable before it appends an entry of its term.
             settleVotes();
             orHalt("election", this::requireElected);
@@ -425,6 +437,7 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
             orHalt("last checkpoint", open::close);
         }
         machine.leaderLost();
+        Optional.ofNullable(groupUuid()).ifPresent(activity::closed);
         mark.close();
     }
 

@@ -7,10 +7,12 @@ import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -51,6 +53,7 @@ final class PeerCalls implements PeerListener.Handshakes {
     private final PeerAdmission admission;
     private final ProposalHandler proposals;
     private final DurableVotes votes;
+    private final Consumer<UUID> onElection;
     private final PeerMethods methods;
     private final PausedGroups paused;
     private final NewReplicaVotes newReplicas;
@@ -73,6 +76,7 @@ final class PeerCalls implements PeerListener.Handshakes {
             PeerAdmission admission,
             ProposalHandler proposals,
             DurableVotes votes,
+            Consumer<UUID> onElection,
             PeerMethods methods,
             PausedGroups paused,
             NewReplicaVotes newReplicas,
@@ -81,6 +85,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         this.admission = admission;
         this.proposals = proposals;
         this.votes = votes;
+        this.onElection = onElection;
         this.methods = methods;
         this.paused = paused;
         this.newReplicas = newReplicas;
@@ -232,7 +237,9 @@ final class PeerCalls implements PeerListener.Handshakes {
     }
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
-        RequestVoteReplyProto reply = newReplicas.reply(PeerTransport.groupOf(request), server.requestVote(request));
+        RaftGroupId group = PeerTransport.groupOf(request);
+        RequestVoteReplyProto reply = newReplicas.reply(group, server.requestVote(request));
+        onElection.accept(group.getUuid());
         boolean granted = reply.getServerReply().getSuccess() && !request.getPreVote();
         return granted && !maySend(request) ? refused(reply) : reply;
     }

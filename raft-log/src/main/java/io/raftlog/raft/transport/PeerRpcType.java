@@ -7,6 +7,8 @@ import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.UUID;
+import java.util.function.Consumer;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -23,6 +25,8 @@ public final class PeerRpcType implements RpcType {
      * @param bind address on which this node accepts connections from other nodes
      * @param routes maps another node's address to the address that this node connects to
      * @param votes validates and persists each vote before a vote or a vote request is sent
+     * @param onElection called with a group's id after its replica has become a candidate or handled a vote request.
+     *     Ratis forgets the leader on these occasions, and has no callback for that
      * @param timeout time without a reply after which a connection is closed; also the timeout for a vote
      * @param heartbeatInterval the interval between coalesced heartbeats
      */
@@ -34,6 +38,7 @@ public final class PeerRpcType implements RpcType {
             Duration heartbeatInterval,
             ProposalHandler proposals,
             DurableVotes votes,
+            Consumer<UUID> onElection,
             PausedGroups paused,
             NewReplicaVotes newReplicas,
             ClusterNodes nodes) {

@@ -29,6 +29,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -100,6 +101,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final Duration heartbeatInterval;
     private final PeerCalls calls;
     private final DurableVotes votes;
+    private final Consumer<UUID> onElection;
     private final PeerTls tls;
     private final Peers peers;
     private final PeerMethods methods;
@@ -123,6 +125,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.timeout = settings.timeout();
         this.heartbeatInterval = settings.heartbeatInterval();
         this.votes = settings.votes();
+        this.onElection = settings.onElection();
         var admission = new PeerAdmission(settings.nodes(), server);
         this.tls = admission.tls();
         this.peers = new Peers(settings.routes(), admission);
@@ -142,6 +145,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
                 admission,
                 settings.proposals(),
                 votes,
+                onElection,
                 methods,
                 settings.paused(),
                 settings.newReplicas(),
@@ -230,10 +234,11 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
+        RaftGroupId group = groupOf(request);
+        onElection.accept(group.getUuid());
         if (request.getPreVote()) {
             return sendVoteRequest(request);
         }
-        RaftGroupId group = groupOf(request);
         long term = request.getCandidateTerm();
         // A candidate votes for itself, so validate and persist that vote before requesting other votes.
         if (!votes.confirms(group, term, server.getId())) {

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -153,6 +154,29 @@ class LeaderlessGroupTest {
         assertThat(status(leader).leader()).isTrue();
         assertThat(hosts).allSatisfy(host -> assertThat(status(host).term()).isEqualTo(term));
         assertThat(voteRequests).containsOnlyKeys(isolatedId);
+    }
+
+    /** Ratis has no callback for the loss of a leader, so each way to lose one needs an event of its own. */
+    @Test
+    void aCandidateAndItsVoterReportThatTheyHaveNoLeader() throws Exception {
+        startAll();
+        assertThat(propose(hosts.get(0))).succeedsWithin(DEADLINE);
+        await().until(this::allLogsAreEqual);
+        RaftHost candidate = hosts.get(leading().orElseThrow() == hosts.get(0) ? 1 : 0);
+        Set<RaftHost> reported = ConcurrentHashMap.newKeySet();
+        // The winner's appends are dropped, so a follower learns of no leader.
+        CodeInjectionForTesting.put(APPEND, (follower, from, details) -> {
+            throw new IllegalStateException("dropped");
+        });
+        hosts.forEach(host -> host.activity().onLeadershipChange(group -> {
+            if (host.status(GROUP).filter(status -> status.leaderId() == 0).isPresent()) {
+                reported.add(host);
+            }
+        }));
+
+        assertThat(candidate.startElection(GROUP)).isTrue();
+
+        await().atMost(DEADLINE).until(() -> reported.contains(candidate) && reported.size() > 1);
     }
 
     private void startAll() throws IOException {

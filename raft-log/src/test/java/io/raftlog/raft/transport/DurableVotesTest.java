@@ -128,6 +128,7 @@ class DurableVotesTest {
                 Duration.ofSeconds(1),
                 (nodeId, payload) -> new CompletableFuture<>(),
                 votes,
+                group -> {},
                 new PausedGroups(),
                 new NewReplicaVotes(),
                 FakeServer.CLUSTER);

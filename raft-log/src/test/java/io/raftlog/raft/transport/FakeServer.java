@@ -73,6 +73,7 @@ final class FakeServer {
                 admission,
                 (nodeId, payload) -> new CompletableFuture<>(),
                 votes,
+                group -> {},
                 new PeerMethods(new Peers(PeerRoutes.DIRECT, admission), admission),
                 paused,
                 new NewReplicaVotes(),

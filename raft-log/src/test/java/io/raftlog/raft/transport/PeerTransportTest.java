@@ -197,6 +197,7 @@ class PeerTransportTest {
                 Duration.ofSeconds(10),
                 (nodeId, payload) -> new CompletableFuture<>(),
                 (group, term, votedFor) -> true,
+                group -> {},
                 new PausedGroups(),
                 new NewReplicaVotes(),
                 FakeServer.CLUSTER);

@@ -1,0 +1,99 @@
+package io.raftlog.raft;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Records in which Raft groups of a node something happens, so that periodic tasks need not visit idle groups. The
+ * records are hints: a task reads the state of the groups that it finds here.
+ *
+ * <p>Thread-safe. No method blocks, so Ratis may call them under its locks.
+ */
+public final class GroupActivity {
+    /** The interval at which a task visits all groups anyway, in case it has missed an event. */
+    public static final Duration FULL_PASS_INTERVAL = Duration.ofSeconds(30);
+
+    /** How long a group stays busy after its last use. */
+    static final Duration BUSY_PERIOD = Duration.ofSeconds(30);
+
+    private final LongSupplier nanoTime;
+    private final Map<UUID, Long> usedAtNanos = new ConcurrentHashMap<>();
+    private final List<Consumer<UUID>> listeners = new CopyOnWriteArrayList<>();
+
+    /** The last known leader of each group. Guarded by {@code this}. */
+    private final Map<UUID, Integer> leaders = new HashMap<>();
+
+    /** The inverse of {@link #leaders}. Guarded by {@code this}. */
+    private final Map<Integer, Set<UUID>> groupsByLeader = new HashMap<>();
+
+    public GroupActivity(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    /** Records that the group applies a command, or that a producer has found no leader in it. */
+    public void used(UUID group) {
+        usedAtNanos.put(group, nanoTime.getAsLong());
+    }
+
+    /** Whether the group was {@linkplain #used used} in the last 30 s. */
+    public boolean isBusy(UUID group) {
+        Long usedNanos = usedAtNanos.get(group);
+        return usedNanos != null && nanoTime.getAsLong() - usedNanos < BUSY_PERIOD.toNanos();
+    }
+
+    /** Returns the groups that are {@linkplain #isBusy busy}. Some may have been closed since. */
+    public Set<UUID> busy() {
+        long nowNanos = nanoTime.getAsLong();
+        usedAtNanos.values().removeIf(usedNanos -> nowNanos - usedNanos >= BUSY_PERIOD.toNanos());
+        return Set.copyOf(usedAtNanos.keySet());
+    }
+
+    /** Registers a listener for {@link #leadershipChanged}. It runs on the caller's thread, and must not block. */
+    public void onLeadershipChange(Consumer<UUID> listener) {
+        listeners.add(listener);
+    }
+
+    /** Reports that the group may have gained or lost a leader. Call this after the change is visible. */
+    public void leadershipChanged(UUID group) {
+        listeners.forEach(listener -> listener.accept(group));
+    }
+
+    /** Records that the local replica has learned of a leader, which may be this node. */
+    public void leaderElected(UUID group, int nodeId) {
+        synchronized (this) {
+            forgetLeader(group);
+            leaders.put(group, nodeId);
+            groupsByLeader.computeIfAbsent(nodeId, first -> new HashSet<>()).add(group);
+        }
+        leadershipChanged(group);
+    }
+
+    public void closed(UUID group) {
+        forgetLeader(group);
+        leadershipChanged(group);
+    }
+
+    /** Returns the open groups whose last known leader is this node. It may no longer lead them. */
+    public synchronized Set<UUID> lastLedBy(int nodeId) {
+        return Set.copyOf(groupsByLeader.getOrDefault(nodeId, Set.of()));
+    }
+
+    private synchronized void forgetLeader(UUID group) {
+        Integer leader = leaders.remove(group);
+        if (leader != null) {
+            groupsByLeader.computeIfPresent(leader, (nodeId, groups) -> {
+                groups.remove(group);
+                return groups.isEmpty() ? null : groups;
+            });
+        }
+    }
+}
