@@ -166,7 +166,8 @@ public final class RaftHost implements AutoCloseable {
                 .build();
         this.elections = new ElectionTrigger(server);
         this.leaderlessGroups = new LeaderlessGroupMonitor(elections);
-        this.watchdog = new Watchdog(new GroupProgressReader(server, closes::expects)::read, config.failStop());
+        this.watchdog =
+                new Watchdog(new GroupProgressReader(server, activity, closes::expects)::read, config.failStop());
         this.ratisErrors = RatisErrors.haltOn(server.getId() + "@", config.failStop(), closes);
         var requests = new AdminRequests(server);
         this.transfers = new LeadershipTransfers(requests);

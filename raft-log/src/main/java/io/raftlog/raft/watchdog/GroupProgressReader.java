@@ -1,10 +1,16 @@
 package io.raftlog.raft.watchdog;
 
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.ratis.RatisGroup;
+import io.raftlog.raft.workaround.ApplySignal;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -16,34 +22,70 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the progress of a Raft server's groups.
+ * Reads the progress of a node's Raft groups for the {@link Watchdog}. Idle groups are read less often than the others.
  *
- * @param closingExpected whether a group is being closed on purpose; such groups are skipped
+ * <p>Confined to one thread.
  */
-public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpected) {
+public final class GroupProgressReader {
     private static final Logger LOG = LoggerFactory.getLogger(GroupProgressReader.class);
 
+    /** Every so many reads include all groups, because a group that stalls at its first entry never becomes busy. */
+    static final int READS_PER_FULL_PASS = 10;
+
+    private final RaftServer server;
+    private final GroupActivity activity;
+    private final Predicate<UUID> closingExpected;
+
+    /** The groups that were closed, or had entries to write or apply, at the last read. */
+    private Map<UUID, GroupProgress> unfinished = Map.of();
+
+    private long reads;
+
+    /** @param closingExpected whether a group is being closed on purpose; such groups are skipped */
+    public GroupProgressReader(RaftServer server, GroupActivity activity, Predicate<UUID> closingExpected) {
+        this.server = server;
+        this.activity = activity;
+        this.closingExpected = closingExpected;
+    }
+
     /**
-     * Returns the progress of all groups that are open or were closed unexpectedly. Also acquires the lock of each
-     * running replica, to detect a deadlock even in an idle group: this method then hangs, which the watchdog's
-     * supervisor thread notices.
+     * Returns the progress of groups that are open or were closed unexpectedly. A group is included while it is busy or
+     * has unfinished work, and otherwise in each full pass. Also acquires the lock of each running replica, to detect a
+     * deadlock: this method then hangs, which the watchdog's supervisor thread notices.
      *
      * @param onGroupChecked called once per group
      */
     public List<GroupProgress> read(Runnable onGroupChecked) {
         List<GroupProgress> progress = new ArrayList<>();
-        for (RaftGroupId id : server.getGroupIds()) {
+        for (UUID group : groupsToRead()) {
             onGroupChecked.run();
-            if (closingExpected.test(id.getUuid())) {
+            if (closingExpected.test(group)) {
                 continue;
             }
             try {
-                progressOf(id).ifPresent(progress::add);
+                progressOf(RaftGroupId.valueOf(group)).ifPresent(progress::add);
             } catch (IOException | IllegalStateException notOpen) {
-                LOG.debug("group {} is being opened, or has just been removed", id, notOpen);
+                LOG.debug("group {} is being opened, or has just been removed", group, notOpen);
             }
         }
+        unfinished = new HashMap<>();
+        progress.stream()
+                .filter(GroupProgressReader::isUnfinished)
+                .forEach(group -> unfinished.put(group.group(), group));
         return progress;
+    }
+
+    private Set<UUID> groupsToRead() {
+        Set<UUID> groups = new HashSet<>(activity.busy());
+        groups.addAll(unfinished.keySet());
+        if (reads++ % READS_PER_FULL_PASS == 0) {
+            server.getGroupIds().forEach(id -> groups.add(id.getUuid()));
+        }
+        return groups;
+    }
+
+    private static boolean isUnfinished(GroupProgress group) {
+        return group.closed() || group.flushedIndex() < group.lastIndex() || group.appliedIndex() < group.commitIndex();
     }
 
     /** Returns the group's progress, or empty if the group is still opening or this node was removed from it. */
@@ -70,7 +112,7 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
         }
     }
 
-    private static GroupProgress of(UUID group, RaftServer.Division division) {
+    private GroupProgress of(UUID group, RaftServer.Division division) {
         RaftLog log = division.getRaftLog();
         // The indexes grow concurrently. Reading them in this order ensures applied <= committed and flushed <= last.
         long applied = division.getInfo().getLastAppliedIndex();
@@ -79,6 +121,11 @@ public record GroupProgressReader(RaftServer server, Predicate<UUID> closingExpe
         TermIndex last = log.getLastEntryTermIndex();
         boolean paused = division.getStateMachine().getLifeCycleState().isPausingOrPaused();
         probeLock(division, paused);
+        GroupProgress before = unfinished.get(group);
+        if (before != null && before.appliedIndex() == applied && applied < committed) {
+            // The apply thread does not poll, so a lost signal would stall it.
+            ApplySignal.wake(division);
+        }
         return new GroupProgress(
                 group, false, paused, last == null ? -1 : last.getIndex(), flushed, committed, applied);
     }

@@ -67,7 +67,7 @@ final class StallDetector {
         this.maxStalledChecks = maxStalledChecks;
     }
 
-    /** @param groups the progress of all groups, except those that are expected to close */
+    /** @param groups the progress of the groups, including each one that was closed or had work at the last check */
     Optional<Stall> check(List<GroupProgress> groups) {
         Set<Task> seen = new HashSet<>();
         Set<UUID> closed = new HashSet<>();

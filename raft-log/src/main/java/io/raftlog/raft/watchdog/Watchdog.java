@@ -64,7 +64,7 @@ public final class Watchdog implements AutoCloseable {
     private int secondsWithoutProgress;
 
     /**
-     * @param groups reads the progress of this node's groups, except those that are expected to close. It must run the
+     * @param groups reads the progress of this node's groups; see {@link GroupProgressReader#read}. It must run the
      *     given callback for each group to signal progress, because checking a thousand busy groups may take long
      */
     public Watchdog(Function<Runnable, List<GroupProgress>> groups, FailStop failStop) {

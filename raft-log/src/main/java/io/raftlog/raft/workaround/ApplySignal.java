@@ -13,8 +13,8 @@ import org.apache.ratis.util.AwaitForSignal;
  * Ratis 3.3.0 · Upstream: none found · Test: {@code QuietThreadsTest}
  */
 public final class ApplySignal extends AwaitForSignal {
-    /** The maximum wait, as a safety net in case Ratis ever fails to signal an event. */
-    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** The maximum wait. If Ratis ever fails to signal a commit, the watchdog calls {@link #wake} sooner. */
+    private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final LatchedSignal latch = new LatchedSignal();
 
@@ -28,12 +28,29 @@ public final class ApplySignal extends AwaitForSignal {
      */
     public static void replaceIn(RaftServer.Division division) {
         try {
-            Object updater = Objects.requireNonNull(RatisInternals.call(
-                    Objects.requireNonNull(RatisInternals.call(division, "getState")), "getStateMachineUpdater"));
-            RatisInternals.replace(updater, "awaitForSignal", ApplySignal.class, before -> new ApplySignal(division));
+            RatisInternals.replace(
+                    updater(division), "awaitForSignal", ApplySignal.class, before -> new ApplySignal(division));
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this version of Ratis is not supported: its apply thread has changed", e);
+            throw unsupported(e);
         }
+    }
+
+    /** Makes the division's apply thread look for committed entries. */
+    public static void wake(RaftServer.Division division) {
+        try {
+            RatisInternals.call(updater(division), "notifyUpdater");
+        } catch (ReflectiveOperationException e) {
+            throw unsupported(e);
+        }
+    }
+
+    private static Object updater(RaftServer.Division division) throws ReflectiveOperationException {
+        return Objects.requireNonNull(RatisInternals.call(
+                Objects.requireNonNull(RatisInternals.call(division, "getState")), "getStateMachineUpdater"));
+    }
+
+    private static IllegalStateException unsupported(ReflectiveOperationException e) {
+        return new IllegalStateException("this version of Ratis is not supported: its apply thread has changed", e);
     }
 
     @Override

@@ -101,7 +101,7 @@ class UnexpectedCloseTest {
         try (RaftHost host = start(alone, (position, command) -> command.duplicate())) {
             host.addGroup(GROUP, List.of(alone));
             assertThat(propose(host, alone)).succeedsWithin(DEADLINE);
-            var groups = new GroupProgressReader(host.raftServer(), group -> false);
+            var groups = new GroupProgressReader(host.raftServer(), host.activity(), group -> false);
 
             try (Watchdog watchdog = new Watchdog(groups::read, this::halt, 1, Watchdog::spendCpuSlice)) {
                 synchronized (host.raftServer().getDivision(RaftGroupId.valueOf(GROUP))) {

@@ -1,0 +1,87 @@
+package io.raftlog.raft.watchdog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.raft.GroupActivity;
+import io.raftlog.raft.LoopbackMembers;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.host.RaftHost;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class GroupProgressReaderTest {
+    private static final UUID GROUP = new UUID(17, 43);
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final int READS = 3 * GroupProgressReader.READS_PER_FULL_PASS;
+
+    @TempDir
+    private Path folder;
+
+    private final CompletableFuture<Void> applying = new CompletableFuture<>();
+    private final CompletableFuture<Void> mayApply = new CompletableFuture<>();
+    private final GroupActivity activity = new GroupActivity(() -> 0);
+    private RaftMember alone;
+    private RaftHost host;
+
+    @BeforeEach
+    void openGroup() throws IOException {
+        alone = LoopbackMembers.alone();
+        host = RaftHost.start(
+                new RaftHost.Config(
+                        alone.nodeId(), folder, alone.address(), Duration.ofMinutes(10), (reason, cause) -> {
+                            throw new AssertionError(reason, cause);
+                        }),
+                group -> (position, command) -> {
+                    applying.complete(null);
+                    mayApply.join();
+                    return command.duplicate();
+                });
+        host.addGroup(GROUP, List.of(alone));
+        await().atMost(DEADLINE).until(() -> host.status(GROUP).orElseThrow().appliedIndex() >= 0);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        mayApply.complete(null);
+        host.close();
+    }
+
+    @Test
+    void anIdleGroupIsReadOnlyInFullPasses() {
+        assertThat(readsWithTheGroup()).isEqualTo(3);
+    }
+
+    @Test
+    void aBusyGroupIsAlwaysRead() {
+        activity.used(GROUP);
+
+        assertThat(readsWithTheGroup()).isEqualTo(READS);
+    }
+
+    @Test
+    void aStalledGroupIsAlwaysReadEvenIfItIsNotBusy() {
+        host.submit(GROUP, List.of(alone), ByteBuffer.allocate(1), DEADLINE);
+        assertThat(applying).succeedsWithin(DEADLINE);
+
+        assertThat(readsWithTheGroup()).isEqualTo(READS);
+        assertThat(host.activity().busy()).containsExactly(GROUP);
+    }
+
+    private int readsWithTheGroup() {
+        var reader = new GroupProgressReader(host.raftServer(), activity, group -> false);
+        return IntStream.range(0, READS)
+                .map(read -> reader.read(() -> {}).size())
+                .sum();
+    }
+}
