@@ -26,16 +26,21 @@ import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.ReplicaCapacity;
 import io.raftlog.metadata.LatestMetadata;
+import io.raftlog.metadata.LeaderPreference;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.partition.LocalPartition;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,7 +55,11 @@ final class BackgroundTasks implements AutoCloseable {
     private static final Duration LEVEL_CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final Duration RECONCILE_BACKOFF = Duration.ofSeconds(1);
 
+    /** A node that is not registered after this time joins elections anyway, because it may have the longest log. */
+    private static final Duration MAX_ELECTION_HOLD = Duration.ofSeconds(5);
+
     private final LatestMetadata images;
+    private final Runnable releaseElections;
     private final NodeSecurity security;
     private final NodeReadiness readiness;
     private final Registration registration;
@@ -81,6 +90,7 @@ final class BackgroundTasks implements AutoCloseable {
         this.security = node.security();
         this.readiness = serving.readiness();
         this.logs = logs;
+        this.releaseElections = () -> consensus.host().releaseElections(groupsPreferring(nodeId, images.latest()));
         MetadataReplica replica = metadataReplica(config, storage, consensus);
         MetadataRole role = node.resources()
                 .add(new MetadataRole(
@@ -244,6 +254,9 @@ final class BackgroundTasks implements AutoCloseable {
             levelTask.wake();
             clientPortCheckTask.wake();
         });
+        admitted.copy()
+                .completeOnTimeout(null, MAX_ELECTION_HOLD.toMillis(), TimeUnit.MILLISECONDS)
+                .whenComplete((done, failure) -> releaseElections.run());
         registrationTask.wake();
         roleTask.wake();
         portCheckTask.wake();
@@ -251,6 +264,20 @@ final class BackgroundTasks implements AutoCloseable {
         diskSpaceTask.wake();
         handoverTask.wake();
         return admitted;
+    }
+
+    /** The groups of the partitions whose preferred leader is the node. */
+    private static Set<UUID> groupsPreferring(int nodeId, MetadataImage image) {
+        Set<UUID> groups = new HashSet<>();
+        for (RegisteredTopic topic : image.topics().values()) {
+            var preference = new LeaderPreference(image, topic);
+            for (int partition = 0; partition < topic.partitions().size(); partition++) {
+                if (preference.preferredLeader(partition) == nodeId) {
+                    groups.add(topic.partitionId(partition).asUuid());
+                }
+            }
+        }
+        return groups;
     }
 
     /** Returns a future that completes exceptionally when this node is removed from the cluster. */

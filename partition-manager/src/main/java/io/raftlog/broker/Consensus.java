@@ -198,6 +198,7 @@ record Consensus(
                 });
         node.resources().add(host);
         host.prefer(metadataGroupId);
+        host.holdElections();
         storage.replicas().serveAllBut(host.quarantined().keySet());
         node.peerPort().complete(host.peers().port());
         serveSeeds(node, host.peers().port(), storage.replicas(), (groupId, atLeastIndex) -> {

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -44,6 +45,7 @@ public final class PendingAppends {
     private final Routing routing;
     private final InFlightLimit inFlight;
     private final PartitionLeaders leaders;
+    private final Consumer<PartitionId> onNoLeader;
     private final Duration timeout;
     private final RequestTimer timer;
     private final Executor executor;
@@ -58,6 +60,7 @@ public final class PendingAppends {
     /**
      * @param inFlight the budget for unacknowledged bytes. Once half of it is used, batches do not wait for a leader,
      *     so that the other half remains for partitions that have a leader
+     * @param onNoLeader called if batches find no leader on this node, so that the partition's election gets priority
      * @param timeout how long a partition's first batches wait for a leader; batches queued behind them stop waiting at
      *     the same time
      * @param executor appends the batches that have waited
@@ -66,12 +69,14 @@ public final class PendingAppends {
             Routing routing,
             PartitionLeaders leaders,
             InFlightLimit inFlight,
+            Consumer<PartitionId> onNoLeader,
             Duration timeout,
             RequestTimer timer,
             Executor executor) {
         this.routing = routing;
         this.inFlight = inFlight;
         this.leaders = leaders;
+        this.onNoLeader = onNoLeader;
         this.timeout = timeout;
         this.timer = timer;
         this.executor = executor;
@@ -88,16 +93,17 @@ public final class PendingAppends {
     List<CompletableFuture<AppendResult>> append(LocalPartition partition, List<ByteBuffer> batches, Append append) {
         boolean idempotent =
                 batches.stream().noneMatch(batch -> RecordBatch.of(batch).producerId() == RecordBatch.NO_PRODUCER_ID);
-        if (!idempotent) {
-            return append.to(partition, batches);
-        }
-        if (tails.containsKey(partition.id())) {
+        if (idempotent && tails.containsKey(partition.id())) {
             return inFlight.isHalfUsed() && !isWritable(partition)
                     ? Collections.nCopies(batches.size(), CompletableFuture.completedFuture(queueFull(partition)))
                     : enqueue(partition, batches, append, CompletableFuture.completedFuture(null));
         }
         List<CompletableFuture<AppendResult>> results = append.to(partition, batches);
-        return allFoundNoLeader(results) && !timedOutPartitions.contains(partition.id()) && mayWait(partition)
+        if (!allFoundNoLeader(results)) {
+            return results;
+        }
+        onNoLeader.accept(partition.id());
+        return idempotent && !timedOutPartitions.contains(partition.id()) && mayWait(partition)
                 ? enqueue(partition, batches, append, awaitLeader(partition))
                 : results;
     }

@@ -264,7 +264,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 inFlight,
                 full,
                 new BatchValidation(task -> codecs.execute(task), Runnable::run, Long.MAX_VALUE),
-                new PendingAppends(routing, leaders, inFlight, awaitLeader, this, Runnable::run),
+                new PendingAppends(routing, leaders, inFlight, partition -> {}, awaitLeader, this, Runnable::run),
                 (transactionalId, producerId, producerEpoch, partition, bytes) -> new RequestException(
                                 ErrorCode.INVALID_TRANSACTION_STATE, "no transaction is open", "")
                         .toFuture(),

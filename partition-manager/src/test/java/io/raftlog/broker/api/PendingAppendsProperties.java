@@ -2,6 +2,7 @@ package io.raftlog.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.Size;
@@ -46,13 +48,29 @@ class PendingAppendsProperties {
         assertThat(producer.results).allMatch(CompletableFuture::isDone);
     }
 
+    @Example
+    void onlyAPartitionWithoutALeaderHereIsReported() {
+        Producer producer = new Producer();
+
+        List.of(Step.LEAD, Step.SEND, Step.LOSE_LEADER, Step.SEND).forEach(producer::take);
+
+        assertThat(producer.reported).containsExactly(producer.partition.id());
+    }
+
     /** A producer whose node runs queued tasks in any order, as a thread pool may. */
     private static final class Producer {
         final MemoryNode node = new MemoryNode();
         final MemoryPartition partition = node.host(node.topic("orders", 1).partitionId(0));
         final Deque<Runnable> tasks = new ArrayDeque<>();
+        final List<PartitionId> reported = new ArrayList<>();
         final PendingAppends appends = new PendingAppends(
-                node.routing, node.leaders(tasks::add), node.inFlight, Duration.ofMillis(50 * POLLS), node, tasks::add);
+                node.routing,
+                node.leaders(tasks::add),
+                node.inFlight,
+                reported::add,
+                Duration.ofMillis(50 * POLLS),
+                node,
+                tasks::add);
         final List<Integer> appended = new ArrayList<>();
         final List<CompletableFuture<AppendResult>> results = new ArrayList<>();
 

@@ -95,7 +95,7 @@ public record ElectionTrigger(RaftServer server) {
     }
 
     /** Resets the group's election timer, to keep Ratis from starting an election on its own. */
-    void postponeElection(UUID groupId) {
+    public void postponeElection(UUID groupId) {
         try {
             TIMERS.postpone(division(groupId));
         } catch (IOException | IllegalStateException notOpen) {
@@ -115,22 +115,28 @@ public record ElectionTrigger(RaftServer server) {
     /** The leadership state of all open groups. */
     List<GroupLeadership> leadership() {
         List<GroupLeadership> leadership = new ArrayList<>();
-        for (RaftGroupId id : server.getGroupIds()) {
-            try {
-                RaftServer.Division division = server.getDivision(id);
-                if (division.getInfo().getLifeCycleState().isRunning()) {
-                    leadership.add(leadershipOf(id.getUuid(), division));
-                }
-            } catch (IOException | IllegalStateException notOpen) {
-                LOG.trace("group {} is being opened, or has just been removed", id, notOpen);
-            }
-        }
+        server.getGroupIds().forEach(id -> leadership(id.getUuid()).ifPresent(leadership::add));
         return leadership;
+    }
+
+    /** Returns the group's leadership state, or empty if the group is not running. */
+    Optional<GroupLeadership> leadership(UUID groupId) {
+        try {
+            RaftServer.Division division = division(groupId);
+            if (division.getInfo().getLifeCycleState().isRunning()) {
+                return Optional.of(leadershipOf(groupId, division));
+            }
+        } catch (IOException | IllegalStateException notOpen) {
+            LOG.trace("group {} is being opened, or has just been removed", groupId, notOpen);
+        }
+        return Optional.empty();
     }
 
     private static GroupLeadership leadershipOf(UUID group, RaftServer.Division division) {
         DivisionInfo info = division.getInfo();
-        if (info.getLeaderId() != null) {
+        RaftPeerId leader = info.getLeaderId();
+        // A leader that steps down reports it before it forgets that it was the leader.
+        if (leader != null && (info.isLeader() || !leader.equals(division.getId()))) {
             return new GroupLeadership(group, GroupLeadership.State.LED, 0);
         }
         boolean follows = info.isFollower() && RatisCandidate.hasVote(division);

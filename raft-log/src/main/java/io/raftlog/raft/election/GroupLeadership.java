@@ -18,4 +18,8 @@ record GroupLeadership(UUID group, State state, long inRoleMs) {
         /** No leader is known, and this replica is a candidate or a non-voter. */
         ELECTING
     }
+
+    boolean isLed() {
+        return state == State.LED;
+    }
 }

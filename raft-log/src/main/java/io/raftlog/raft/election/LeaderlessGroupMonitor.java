@@ -1,56 +1,71 @@
 package io.raftlog.raft.election;
 
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.raft.GroupActivity;
 import java.io.IOException;
-import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls for leaderless groups, and starts the elections that {@link LeaderlessElections} schedules.
+ * Polls the groups that have no leader, and starts the elections that {@link LeaderlessElections} schedules. It finds
+ * these groups through {@link GroupActivity}, and sleeps while there are none.
  *
  * <p>Thread-safe.
  */
 public final class LeaderlessGroupMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderlessGroupMonitor.class);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
-    /**
-     * The poll interval while all groups have a leader. It is shorter than the first backoff of
-     * {@link LeaderlessElections}.
-     */
-    private static final Duration IDLE_POLL_INTERVAL = Duration.ofMillis(100);
+    private static final long MIN_POLL_INTERVAL_MS = 25;
+    private static final long MAX_POLL_INTERVAL_MS = 250;
+
+    /** The poll interval grows by 1 ms for this many groups, so that polling leaves the CPUs to the elections. */
+    private static final int GROUPS_PER_MS = 10;
 
     private final ElectionTrigger elections;
     private final ScheduledExecutorService executor =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-leaderless"));
-    /** Used by the monitor's thread only. */
-    private final LeaderlessElections schedule =
-            new LeaderlessElections(() -> ThreadLocalRandom.current().nextLong());
 
-    public LeaderlessGroupMonitor(ElectionTrigger elections) {
+    /** The groups whose leadership has changed since the last check. */
+    private final Set<UUID> changed = ConcurrentHashMap.newKeySet();
+
+    /** Whether a poll is scheduled. It is set until {@link #start}, so that no event schedules one earlier. */
+    private final AtomicBoolean scheduled = new AtomicBoolean(true);
+
+    // These fields are used only by the monitor's thread.
+    private final LeaderlessElections schedule;
+    private final Set<UUID> leaderless = new HashSet<>();
+
+    public LeaderlessGroupMonitor(ElectionTrigger elections, GroupActivity activity) {
         this.elections = elections;
+        this.schedule =
+                new LeaderlessElections(() -> ThreadLocalRandom.current().nextLong(), activity::isBusy);
+        activity.onLeadershipChange(this::watch);
     }
 
-    /** Starts polling. Must be called after the existing groups are opened. */
+    /** Starts monitoring. Must be called after the existing groups are opened. */
     public void start() {
-        scheduleCheck(POLL_INTERVAL);
+        elections.leadership().forEach(group -> changed.add(group.group()));
+        runAfter(MIN_POLL_INTERVAL_MS, this::poll);
+        runAfter(GroupActivity.FULL_PASS_INTERVAL.toMillis(), this::findMissedGroups);
     }
 
     /** See {@link LeaderlessElections#leadFirst}. */
     public void leadFirst(UUID group, int members) {
-        try {
-            executor.execute(() -> schedule.leadFirst(group, members));
-            executor.schedule(this::check, LeaderlessElections.creationDelayMs(members), TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            LOG.trace("the monitor is closed", e);
-        }
+        runAfter(0, () -> {
+            schedule.leadFirst(group, members);
+            watch(group);
+        });
     }
 
     /**
@@ -58,43 +73,87 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
      * {@link LeaderlessElections#yieldFirst}.
      */
     public void yieldFirst(UUID group) {
-        try {
-            executor.execute(() -> schedule.yieldFirst(group));
-        } catch (RejectedExecutionException e) {
-            LOG.trace("the monitor is closed", e);
-        }
+        runAfter(0, () -> {
+            schedule.yieldFirst(group);
+            watch(group);
+        });
     }
 
     /** Exempts the group's elections from the limit on concurrent elections; see {@link LeaderlessElections#prefer}. */
     public void prefer(UUID group) {
+        runAfter(0, () -> schedule.prefer(group));
+    }
+
+    /**
+     * Holds back a backlog of elections until {@link #release}. A node that is still starting should win none, because
+     * the other nodes suspect it, and would replace its leaders.
+     */
+    public void hold() {
+        runAfter(0, schedule::hold);
+    }
+
+    /** @param preferredHere the groups whose preferred leader is this node. Their elections come first */
+    public void release(Set<UUID> preferredHere) {
+        runAfter(0, () -> schedule.release(preferredHere));
+    }
+
+    private void watch(UUID group) {
+        changed.add(group);
+        schedulePoll(MIN_POLL_INTERVAL_MS);
+    }
+
+    private void schedulePoll(long delayMs) {
+        if (scheduled.compareAndSet(false, true)) {
+            runAfter(delayMs, this::poll);
+        }
+    }
+
+    private void runAfter(long delayMs, Runnable task) {
         try {
-            executor.execute(() -> schedule.prefer(group));
+            executor.schedule(task, delayMs, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.trace("the monitor is closed", e);
         }
     }
 
-    private void scheduleCheck(Duration delay) {
-        try {
-            executor.schedule(() -> scheduleCheck(check()), delay.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            LOG.trace("the monitor is closed", e);
+    private void poll() {
+        check();
+        scheduled.set(false);
+        if (!leaderless.isEmpty() || !changed.isEmpty()) {
+            schedulePoll(Math.min(MAX_POLL_INTERVAL_MS, MIN_POLL_INTERVAL_MS + leaderless.size() / GROUPS_PER_MS));
         }
     }
 
-    /** Starts or postpones elections as needed, and returns the delay until the next check. */
-    private Duration check() {
+    /** Starts or postpones elections as needed. */
+    private void check() {
+        // Remove each group before its state is read, so that a later change is not lost.
+        for (UUID group : List.copyOf(changed)) {
+            changed.remove(group);
+            leaderless.add(group);
+        }
         try {
-            List<GroupLeadership> groups = elections.leadership();
-            LeaderlessElections.Decision decision = schedule.decide(groups);
+            List<GroupLeadership> groups = new ArrayList<>();
+            leaderless.forEach(group -> elections.leadership(group).ifPresent(groups::add));
+            leaderless.clear();
+            groups.stream().filter(group -> !group.isLed()).forEach(group -> leaderless.add(group.group()));
+
+            LeaderlessElections.Decision decision =
+                    schedule.decide(groups, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
             decision.start().forEach(this::startElection);
             decision.postpone().forEach(elections::postponeElection);
-            return groups.stream().allMatch(group -> group.state() == GroupLeadership.State.LED)
-                    ? IDLE_POLL_INTERVAL
-                    : POLL_INTERVAL;
         } catch (RuntimeException e) {
             LOG.warn("checking for groups without a leader failed; will retry", e);
-            return POLL_INTERVAL;
+        }
+    }
+
+    private void findMissedGroups() {
+        runAfter(GroupActivity.FULL_PASS_INTERVAL.toMillis(), this::findMissedGroups);
+        for (GroupLeadership state : elections.leadership()) {
+            UUID group = state.group();
+            if (!state.isLed() && !leaderless.contains(group) && !changed.contains(group)) {
+                LOG.info("the periodic check has found group {} without a leader", group);
+                watch(group);
+            }
         }
     }
 

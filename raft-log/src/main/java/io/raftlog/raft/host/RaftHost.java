@@ -138,7 +138,7 @@ public final class RaftHost implements AutoCloseable {
 
     private RaftHost(Config config, GatedGroups gate) throws IOException {
         this.config = config;
-        RaftProperties properties = RaftSettings.of(config, gate.admitted());
+        RaftProperties properties = RaftSettings.of(config);
         EntrySizes.check(properties);
         this.gate = gate;
         this.checkpointer = new Checkpointer(config.raftLog());
@@ -165,7 +165,7 @@ public final class RaftHost implements AutoCloseable {
                 .setStateMachineRegistry(machines::of)
                 .build();
         this.elections = new ElectionTrigger(server);
-        this.leaderlessGroups = new LeaderlessGroupMonitor(elections);
+        this.leaderlessGroups = new LeaderlessGroupMonitor(elections, activity);
         this.watchdog =
                 new Watchdog(new GroupProgressReader(server, activity, closes::expects)::read, config.failStop());
         this.ratisErrors = RatisErrors.haltOn(server.getId() + "@", config.failStop(), closes);
@@ -266,6 +266,8 @@ public final class RaftHost implements AutoCloseable {
         lifecycle.open(groupId, PeerIds.group(groupId, members), history);
         if (members.get(0).nodeId() == config.nodeId()) {
             leaderlessGroups.leadFirst(groupId, members.size());
+        } else {
+            activity.leadershipChanged(groupId);
         }
     }
 
@@ -289,6 +291,7 @@ public final class RaftHost implements AutoCloseable {
                 groupId,
                 PeerIds.groupToJoin(groupId, voters, new RaftMember(config.nodeId(), ownAddress)),
                 ReplicaHistory.UNKNOWN);
+        activity.leadershipChanged(groupId);
     }
 
     /**
@@ -379,6 +382,16 @@ public final class RaftHost implements AutoCloseable {
      */
     public void prefer(UUID groupId) {
         leaderlessGroups.prefer(groupId);
+    }
+
+    /** See {@link LeaderlessGroupMonitor#hold}. */
+    public void holdElections() {
+        leaderlessGroups.hold();
+    }
+
+    /** See {@link LeaderlessGroupMonitor#release}. */
+    public void releaseElections(Set<UUID> preferredHere) {
+        leaderlessGroups.release(preferredHere);
     }
 
     public GroupRecovery recovery() {

@@ -1,7 +1,6 @@
 package io.raftlog.raft.host;
 
 import io.raftlog.raft.RaftLogPolicy;
-import io.raftlog.raft.election.LeaderlessElections;
 import io.raftlog.raft.ratis.GroupProperties;
 import io.raftlog.raft.transport.PeerRpcType;
 import java.util.List;
@@ -21,8 +20,7 @@ final class RaftSettings {
 
     private RaftSettings() {}
 
-    /** @param groups the number of groups that will be opened when the server starts */
-    static RaftProperties of(RaftHost.Config config, int groups) {
+    static RaftProperties of(RaftHost.Config config) {
         var properties = new GroupProperties();
         RaftServerConfigKeys.setStorageDir(
                 properties, List.of(config.directory().toFile()));
@@ -30,7 +28,7 @@ final class RaftSettings {
         durability(properties);
         sizes(properties);
         purging(properties, config.raftLog());
-        timing(properties, config, groups);
+        timing(properties, config);
         return properties;
     }
 
@@ -73,17 +71,13 @@ final class RaftSettings {
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     }
 
-    private static void timing(RaftProperties properties, RaftHost.Config config, int groups) {
+    private static void timing(RaftProperties properties, RaftHost.Config config) {
         long election = config.electionTimeout().toMillis();
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(election));
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(maxTimeout(election)));
-        // With few groups the first election timeout is short, because a newly opened group has no leader to wait for.
-        // With many groups it stays long, so that LeaderlessElections can limit the number of concurrent elections.
-        boolean fewGroups = groups <= LeaderlessElections.MAX_CONCURRENT_ELECTIONS;
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(
-                properties, millis(fewGroups ? Math.min(200, election) : election));
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
-                properties, millis(fewGroups ? Math.min(500, maxTimeout(election)) : maxTimeout(election)));
+        // A new group gets no shorter timeout, because LeaderlessElections starts its first election, within its limit.
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, millis(election));
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, millis(maxTimeout(election)));
         // The maximum lag, in entries, at which a new member becomes a voter. Ratis' default would promote a member
         // that is still far behind.
         RaftServerConfigKeys.setStagingCatchupGap(properties, STAGING_CATCHUP_GAP);

@@ -2,6 +2,7 @@ package io.raftlog.raft.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.raft.ElectionLimit;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -74,21 +75,18 @@ class LeaderlessElectionsProperties {
     /** The elections of many groups compete for the same cores, so each needs more time. */
     @Property(tries = 100)
     void electionsWaitLongerWhenManyGroupsHaveNoLeader(@ForAll long seed) {
-        long beyondTheFirstBackoff = 1_001;
+        long beyondTheFirstBackoff = 501;
 
-        List<UUID> alone = new LeaderlessElections(new Random(seed))
-                .decide(leaderless(1, beyondTheFirstBackoff))
-                .start();
-        List<UUID> amongMany = new LeaderlessElections(new Random(seed))
-                .decide(leaderless(34, beyondTheFirstBackoff))
-                .start();
-        List<UUID> later = new LeaderlessElections(new Random(seed))
-                .decide(leaderless(34, 2 * beyondTheFirstBackoff))
-                .start();
+        List<UUID> alone =
+                idle(seed).decide(leaderless(1, beyondTheFirstBackoff), 0).start();
+        List<UUID> amongMany =
+                idle(seed).decide(leaderless(34, beyondTheFirstBackoff), 0).start();
+        List<UUID> later =
+                idle(seed).decide(leaderless(34, 2 * beyondTheFirstBackoff), 0).start();
 
         assertThat(alone).hasSize(1);
         assertThat(amongMany).isEmpty();
-        assertThat(later).hasSize(LeaderlessElections.MAX_CONCURRENT_ELECTIONS);
+        assertThat(later).hasSize(ElectionLimit.MIN);
     }
 
     /**
@@ -98,7 +96,7 @@ class LeaderlessElectionsProperties {
     @Property(tries = 3)
     void aThousandGroupsElectWithLimitedConcurrency(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 1_500) int electionMs) {
-        var elections = new LeaderlessElections(new Random(seed));
+        var elections = idle(seed);
         elections.prefer(new UUID(1, 999));
         Map<UUID, Long> candidates = new HashMap<>();
         Set<UUID> led = new HashSet<>();
@@ -111,16 +109,18 @@ class LeaderlessElectionsProperties {
                 }
             });
             candidates.keySet().removeAll(led);
-            LeaderlessElections.Decision decision = elections.decide(leaderless(1_000, now).stream()
-                    .map(group -> led.contains(group.group())
-                            ? new GroupLeadership(group.group(), GroupLeadership.State.LED, 0)
-                            : candidates.containsKey(group.group())
-                                    ? new GroupLeadership(
-                                            group.group(),
-                                            GroupLeadership.State.ELECTING,
-                                            now - candidates.get(group.group()))
-                                    : group)
-                    .toList());
+            LeaderlessElections.Decision decision = elections.decide(
+                    leaderless(1_000, now).stream()
+                            .map(group -> led.contains(group.group())
+                                    ? new GroupLeadership(group.group(), GroupLeadership.State.LED, 0)
+                                    : candidates.containsKey(group.group())
+                                            ? new GroupLeadership(
+                                                    group.group(),
+                                                    GroupLeadership.State.ELECTING,
+                                                    now - candidates.get(group.group()))
+                                            : group)
+                            .toList(),
+                    now);
             if (candidates.isEmpty() && led.isEmpty() && !decision.start().isEmpty()) {
                 assertThat(decision.start()).startsWith(new UUID(1, 999));
             }
@@ -140,7 +140,7 @@ class LeaderlessElectionsProperties {
     /** An election may be stuck because the majority of its group is down. */
     @Property(tries = 20)
     void stuckElectionsDoNotBlockOthers(@ForAll long seed) {
-        var elections = new LeaderlessElections(new Random(seed));
+        var elections = idle(seed);
         List<GroupLeadership> groups = Stream.concat(
                         leaderless(100, 5_000).stream()
                                 .map(group -> new GroupLeadership(
@@ -150,18 +150,18 @@ class LeaderlessElectionsProperties {
                         leaderless(100, 5_000).stream())
                 .toList();
 
-        assertThat(elections.decide(groups).start()).hasSize(LeaderlessElections.MAX_CONCURRENT_ELECTIONS);
+        assertThat(elections.decide(groups, 0).start()).hasSize(ElectionLimit.MIN);
     }
 
     /** Elections fail and are retried indefinitely while a majority is down. */
     @Property(tries = 20)
     void noGroupStarvesEvenIfAllElectionsFail(@ForAll long seed) {
-        var elections = new LeaderlessElections(new Random(seed));
-        List<GroupLeadership> groups = leaderless(20 * LeaderlessElections.MAX_CONCURRENT_ELECTIONS, 100_000);
+        var elections = idle(seed);
+        List<GroupLeadership> groups = leaderless(20 * ElectionLimit.MIN, 100_000);
         for (int round = 0; round < 3; round++) {
             Set<UUID> started = new HashSet<>();
             for (int turn = 0; turn < 20; turn++) {
-                started.addAll(elections.decide(groups).start());
+                started.addAll(elections.decide(groups, 0).start());
             }
 
             assertThat(started).hasSize(groups.size());
@@ -170,8 +170,8 @@ class LeaderlessElectionsProperties {
 
     @Property(tries = 20)
     void thePreferredGroupDoesNotWaitForOthers(@ForAll long seed) {
-        var elections = new LeaderlessElections(new Random(seed));
-        elections.decide(leaderless(100, 0));
+        var elections = idle(seed);
+        elections.decide(leaderless(100, 0), 0);
         UUID preferred = new UUID(1, 99);
         elections.prefer(preferred);
         List<GroupLeadership> groups = leaderless(100, 1_001).stream()
@@ -180,48 +180,124 @@ class LeaderlessElectionsProperties {
                         : new GroupLeadership(group.group(), GroupLeadership.State.ELECTING, 100))
                 .toList();
 
-        assertThat(elections.decide(groups).start()).containsExactly(preferred);
+        assertThat(elections.decide(groups, 0).start()).containsExactly(preferred);
     }
 
     /**
-     * Ratis makes every replica of a new group a candidate after 200 to 500 ms. The intended leader must start its
+     * The other replicas of a new group may become candidates after 200 to 500 ms. The intended leader must start its
      * election before that.
      */
     @Property(tries = 100)
     void theIntendedLeaderOfANewGroupStartsItsElectionFirst(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 100) int groups) {
-        var elections = new LeaderlessElections(new Random(seed));
+        var elections = idle(seed);
         UUID first = new UUID(1, 0);
         elections.leadFirst(first, 3);
 
-        assertThat(elections.decide(leaderless(groups, 99)).start()).isEmpty();
-        assertThat(elections.decide(leaderless(groups, 199)).start()).containsExactly(first);
-        assertThat(elections.decide(leaderless(groups, 199)).start()).isEmpty();
+        assertThat(elections.decide(leaderless(groups, 99), 0).start()).isEmpty();
+        assertThat(elections.decide(leaderless(groups, 199), 0).start()).containsExactly(first);
+        assertThat(elections.decide(leaderless(groups, 199), 0).start()).isEmpty();
     }
 
     @Property(tries = 100)
     void theSoleMemberOfANewGroupStartsItsElectionImmediately(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 100) int groups) {
-        var elections = new LeaderlessElections(new Random(seed));
+        var elections = idle(seed);
         UUID first = new UUID(1, 0);
         elections.leadFirst(first, 1);
 
-        assertThat(elections.decide(leaderless(groups, 0)).start()).containsExactly(first);
+        assertThat(elections.decide(leaderless(groups, 0), 0).start()).containsExactly(first);
     }
 
     @Property(tries = 100)
     void theOtherMembersOfANewGroupPostponeTheirElections(@ForAll long seed) {
-        var elections = new LeaderlessElections(new Random(seed));
+        var elections = idle(seed);
         UUID group = new UUID(1, 0);
         elections.yieldFirst(group);
 
-        assertThat(elections.decide(leaderless(1, LeaderlessElections.YIELD_MS)))
+        assertThat(elections.decide(leaderless(1, LeaderlessElections.YIELD_MS), 0))
                 .isEqualTo(new LeaderlessElections.Decision(List.of(), List.of(group)));
         assertThat(elections
-                        .decide(leaderless(1, LeaderlessElections.YIELD_MS + 1_000))
+                        .decide(leaderless(1, LeaderlessElections.YIELD_MS + 1_000), 0)
                         .start())
                 .containsExactly(group);
-        assertThat(elections.decide(leaderless(1, 0)).postpone()).isEmpty();
+        assertThat(elections.decide(leaderless(1, 0), 0).postpone()).isEmpty();
+    }
+
+    @Property(tries = 20)
+    void newGroupsShareTheLimit(@ForAll long seed) {
+        var elections = idle(seed);
+        leaderless(100, 0).forEach(group -> elections.leadFirst(group.group(), 3));
+
+        assertThat(elections.decide(leaderless(100, 100), 0).start()).hasSize(ElectionLimit.MIN);
+    }
+
+    @Property(tries = 20)
+    void busyGroupsComeFirstAndThenThoseThatPreferThisNode(@ForAll long seed) {
+        var elections = new LeaderlessElections(new Random(seed), new UUID(1, 7)::equals);
+        elections.release(Set.of(new UUID(1, 8)));
+
+        assertThat(elections.decide(leaderless(100, 5_000), 0).start()).startsWith(new UUID(1, 7), new UUID(1, 8));
+    }
+
+    @Property(tries = 20)
+    void busyGroupsWhoseElectionsFailDoNotStarveIdleOnes(@ForAll long seed) {
+        UUID idle = new UUID(1, 0);
+        var elections = new LeaderlessElections(new Random(seed), group -> !group.equals(idle));
+        Set<UUID> started = new HashSet<>();
+
+        for (int turn = 0; turn < 20; turn++) {
+            started.addAll(elections.decide(leaderless(100, 100_000), 0).start());
+        }
+
+        assertThat(started).contains(idle);
+    }
+
+    @Property(tries = 20)
+    void aStartingNodeHoldsBackOnlyALargeBacklog(@ForAll long seed) {
+        var elections = idle(seed);
+        UUID metadata = new UUID(1, 0);
+        elections.prefer(metadata);
+        elections.hold();
+
+        LeaderlessElections.Decision held = elections.decide(leaderless(100, 5_000), 0);
+        List<UUID> few = elections.decide(leaderless(10, 5_000), 0).start();
+        elections.release(Set.of());
+
+        assertThat(held.start()).containsExactly(metadata);
+        assertThat(held.postpone()).hasSize(99);
+        assertThat(few).hasSize(10);
+        assertThat(elections.decide(leaderless(100, 5_000), 0).start()).hasSize(ElectionLimit.MIN);
+    }
+
+    @Property(tries = 20)
+    void theLimitFollowsTheDurationOfElections(@ForAll long seed) {
+        assertThat(lastBatch(seed, 100, 100, 100)).isEqualTo(ElectionLimit.MAX);
+        assertThat(lastBatch(seed, 100, 100, 1_500)).isEqualTo(ElectionLimit.MIN);
+    }
+
+    /** Runs a batch of elections for each duration, and returns the size of the batch after them. */
+    private static int lastBatch(long seed, long... electionMs) {
+        var elections = idle(seed);
+        Set<UUID> led = new HashSet<>();
+        List<UUID> batch = elections.decide(leaderless(1_000, 5_000), 0).start();
+        long nowMs = 0;
+        for (long ms : electionMs) {
+            led.addAll(batch);
+            nowMs += ms;
+            List<GroupLeadership> groups = leaderless(1_000, 5_000).stream()
+                    .map(group -> led.contains(group.group())
+                            ? new GroupLeadership(group.group(), GroupLeadership.State.LED, 0)
+                            : group)
+                    .toList();
+            batch = elections.decide(groups, nowMs).start();
+        }
+        return batch.size();
+    }
+
+    /** Returns a schedule for which no group is busy. */
+    private static LeaderlessElections idle(long seed) {
+        return new LeaderlessElections(new Random(seed), group -> false);
     }
 
     private static List<GroupLeadership> leaderless(int groups, long inRoleMs) {

@@ -30,7 +30,7 @@ final class SimulatedVotes {
     private final class Member {
         private final int node;
         private final long phase = random.nextLong(POLL_INTERVAL_MS);
-        private final LeaderlessElections elections = new LeaderlessElections(random);
+        private final LeaderlessElections elections = new LeaderlessElections(random, group -> false);
         private Role role = Role.FOLLOWER;
         private long roleSinceMs;
         private long term;
@@ -67,7 +67,7 @@ final class SimulatedVotes {
 
         void poll() {
             if (!dead && nowMs % POLL_INTERVAL_MS == phase) {
-                elections.decide(List.of(leadership())).start().forEach(group -> startElection());
+                elections.decide(List.of(leadership()), nowMs).start().forEach(group -> startElection());
             }
         }
 

@@ -19,12 +19,10 @@ import org.apache.ratis.util.SizeInBytes;
 import org.junit.jupiter.api.Test;
 
 class EntrySizesTest {
-    private final RaftProperties properties = RaftSettings.of(
-            new RaftHost.Config(
-                    1, Path.of("raft"), new NodeAddress("127.0.0.1", 1), Duration.ofSeconds(2), (reason, cause) -> {
-                        throw new AssertionError(reason, cause);
-                    }),
-            1);
+    private final RaftProperties properties = RaftSettings.of(new RaftHost.Config(
+            1, Path.of("raft"), new NodeAddress("127.0.0.1", 1), Duration.ofSeconds(2), (reason, cause) -> {
+                throw new AssertionError(reason, cause);
+            }));
 
     @Test
     void theDefaultLimitsFit() {
