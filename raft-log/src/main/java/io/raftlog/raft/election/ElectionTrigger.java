@@ -39,24 +39,8 @@ public record ElectionTrigger(RaftServer server) {
      * empty.
      */
     public Optional<ReplicaPosition> position(UUID groupId) {
-        return position(RaftGroupId.valueOf(groupId));
-    }
-
-    /**
-     * Returns the positions of all open groups with a non-empty Raft log. Must be cheap, because the failure detector
-     * calls it forty times a second.
-     */
-    public List<ReplicaPosition> positions() {
-        List<ReplicaPosition> positions = new ArrayList<>();
-        for (RaftGroupId id : server.getGroupIds()) {
-            position(id).ifPresent(positions::add);
-        }
-        return positions;
-    }
-
-    private Optional<ReplicaPosition> position(RaftGroupId id) {
         try {
-            RaftServer.Division division = server.getDivision(id);
+            RaftServer.Division division = division(groupId);
             TermIndex last = division.getInfo().isAlive() ? lastEntry(division) : null;
             if (last == null) {
                 return Optional.empty();
@@ -67,7 +51,7 @@ public record ElectionTrigger(RaftServer server) {
                 voters.add(PeerIds.nodeId(voter.getId()));
             }
             return Optional.of(new ReplicaPosition(
-                    id.getUuid(),
+                    groupId,
                     leader == null ? 0 : PeerIds.nodeId(leader),
                     voters,
                     new EntryPosition(last.getTerm(), last.getIndex())));

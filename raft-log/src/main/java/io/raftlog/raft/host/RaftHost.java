@@ -412,9 +412,9 @@ public final class RaftHost implements AutoCloseable {
         return elections.position(groupId);
     }
 
-    /** Returns the {@link #position} of all groups. This is cheaper than calling {@link #status} for each. */
-    public List<ReplicaPosition> positions() {
-        return elections.positions();
+    /** Restarts the election timer of this node's replica, if it is a follower. Does not block. */
+    public void postponeElection(UUID groupId) {
+        elections.postponeElection(groupId);
     }
 
     /**

@@ -405,7 +405,7 @@ class RaftHostTest {
     void aGroupThatIsNotOpenHasNoPositionAndNoElection() throws Exception {
         try (RaftHost host = start(LoopbackMembers.of(3).get(0))) {
             assertThat(host.position(GROUP)).isEmpty();
-            assertThat(host.positions()).isEmpty();
+
             assertThatThrownBy(() -> host.startElection(GROUP)).isInstanceOf(IOException.class);
         }
     }

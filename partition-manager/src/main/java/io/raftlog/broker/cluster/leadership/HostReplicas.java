@@ -6,7 +6,9 @@ import io.raftlog.raft.ReplicaPosition;
 import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -17,15 +19,28 @@ import java.util.UUID;
  */
 public record HostReplicas(RaftHost host, UUID metadataGroup) implements Liveness.Replicas {
     @Override
-    public List<ElectableReplica> all() {
-        List<ReplicaPosition> positions = host.positions();
-        List<ElectableReplica> replicas = new ArrayList<>(positions.size());
-        for (ReplicaPosition position : positions) {
-            boolean urgent = position.group().equals(metadataGroup);
-            replicas.add(new ElectableReplica(
-                    position.group(), position.leaderId(), position.voters(), position.last(), urgent));
-        }
+    public List<ElectableReplica> find(int leaderId, Set<UUID> groups) {
+        Set<UUID> all = new HashSet<>(host.activity().lastLedBy(leaderId));
+        all.addAll(groups);
+        List<ElectableReplica> replicas = new ArrayList<>(all.size());
+        all.forEach(group -> host.position(group).map(this::electable).ifPresent(replicas::add));
         return replicas;
+    }
+
+    private ElectableReplica electable(ReplicaPosition position) {
+        UUID group = position.group();
+        return new ElectableReplica(
+                group,
+                position.leaderId(),
+                position.voters(),
+                position.last(),
+                group.equals(metadataGroup),
+                host.activity().isBusy(group));
+    }
+
+    @Override
+    public void postponeElection(UUID group) {
+        host.postponeElection(group);
     }
 
     @Override

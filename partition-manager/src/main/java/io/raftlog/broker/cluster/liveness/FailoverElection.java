@@ -3,6 +3,7 @@ package io.raftlog.broker.cluster.liveness;
 import io.raftlog.broker.cluster.liveness.PreVoteRequest.Candidacy;
 import io.raftlog.broker.cluster.liveness.PreVoteResponse.PreVote;
 import io.raftlog.broker.config.LivenessSettings;
+import io.raftlog.raft.ElectionLimit;
 import io.raftlog.raft.ElectionTimeoutMargin;
 import io.raftlog.raft.EntryPosition;
 import java.util.ArrayList;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * repeated with exponential backoff. Pre-votes only choose the candidate. Safety relies only on the regular Raft vote
  * (Raft §5.2, §5.4.1).
  *
+ * <p>A node starts only as many elections as its {@link ElectionLimit} allows, those of busy groups first. It keeps
+ * requesting pre-votes for the others, so that no other candidate takes them.
+ *
  * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */
 final class FailoverElection {
@@ -33,12 +37,20 @@ final class FailoverElection {
     /** The grant of a pre-vote, the vote, and the first entry of the new leader cross the network in turn. */
     private static final int ROUND_TRIPS_TO_ELECT = 3;
 
+    /** The failover of a node with a hundred partitions does not reach this limit. */
+    static final int INITIAL_LIMIT = 32;
+
     private final int self;
     private final int suspectId;
     private final LivenessSettings settings;
     private final LongSupplier roundTripMs;
     private final Map<UUID, LeaderlessGroup> leaderless = new HashMap<>();
     private Map<UUID, ElectableReplica> replicas = Map.of();
+    private final ElectionLimit limit = new ElectionLimit(INITIAL_LIMIT);
+    private long lastElectedMs;
+
+    /** Whether a group has got a leader since the last call of {@link #takeBacklog}. */
+    private boolean progressed;
 
     FailoverElection(int self, int suspectId, LivenessSettings settings, LongSupplier roundTripMs) {
         this.self = self;
@@ -64,6 +76,7 @@ final class FailoverElection {
          */
         private boolean grantedToBetterCandidate;
 
+        private long candidateSinceMs;
         private long candidateUntilMs;
         private int attempts;
         private long backoffUntilMs;
@@ -97,20 +110,48 @@ final class FailoverElection {
 
         /** Records the start of an election. The backoff doubles with each attempt, so that other nodes can try. */
         void startElection(long timeoutMs, long nowMs) {
+            candidateSinceMs = nowMs;
             candidateUntilMs = nowMs + timeoutMs;
             backoffUntilMs = nowMs + (timeoutMs << Math.min(attempts, MAX_BACKOFF_DOUBLINGS));
             attempts++;
         }
     }
 
-    /** Updates the tracked leaderless groups from the current state of this node's replicas. */
+    /** The groups that are known to need a new leader. */
+    Set<UUID> groups() {
+        return Set.copyOf(leaderless.keySet());
+    }
+
+    /** When one of {@link #groups} last got a leader; 0 if none has. */
+    long lastElectedMs() {
+        return lastElectedMs;
+    }
+
+    /**
+     * Returns the groups whose Raft election timers must be restarted, because they would otherwise start elections
+     * beyond the limit. They are returned only after another group has got a leader. So the timers still take over if
+     * the failover is stuck.
+     */
+    Set<UUID> takeBacklog() {
+        boolean postpones = progressed && leaderless.size() > limit.get();
+        progressed = false;
+        return postpones ? groups() : Set.of();
+    }
+
+    /**
+     * Updates the tracked leaderless groups.
+     *
+     * @param now the replicas of {@link #groups}, of the suspect's groups, and of a request that is about to be handled
+     */
     void observe(List<ElectableReplica> now, long nowMs) {
         Map<UUID, ElectableReplica> seen = new HashMap<>();
         for (ElectableReplica replica : now) {
             seen.put(replica.group(), replica);
             LeaderlessGroup state = leaderless.get(replica.group());
             if (hasOtherLeader(replica)) {
-                leaderless.remove(replica.group());
+                if (state != null) {
+                    elected(state, nowMs);
+                }
             } else if (state != null) {
                 state.observe(replica, nowMs);
             } else if (replica.leaderId() == suspectId) {
@@ -119,6 +160,23 @@ final class FailoverElection {
         }
         leaderless.keySet().retainAll(seen.keySet());
         replicas = seen;
+    }
+
+    private void elected(LeaderlessGroup state, long nowMs) {
+        leaderless.remove(state.replica.group());
+        lastElectedMs = nowMs;
+        progressed = true;
+        if (state.attempts > 0) {
+            limit.ended(nowMs - state.candidateSinceMs, true);
+        }
+    }
+
+    /** How many more elections this node may start now. */
+    private long freeSlots(long nowMs) {
+        return limit.get()
+                - leaderless.values().stream()
+                        .filter(state -> state.candidateUntilMs > nowMs)
+                        .count();
     }
 
     /**
@@ -143,9 +201,14 @@ final class FailoverElection {
 
     /** The groups for which to request pre-votes now, the most urgent first. */
     List<Candidacy> preVotesToRequest(long nowMs) {
+        boolean hasSlot = freeSlots(nowMs) > 0;
         return leaderless.values().stream()
+                .filter(state -> hasSlot || state.urgent)
                 .filter(state -> state.mayRequestPreVotes(nowMs) && isLogStable(state, nowMs))
                 .sorted(Comparator.comparing((LeaderlessGroup state) -> !state.urgent)
+                        // Groups whose elections keep failing must not starve the others.
+                        .thenComparingInt(
+                                state -> state.attempts - (state.replica.busy() ? ElectionLimit.BUSY_BONUS : 0))
                         .thenComparing(state -> state.replica.group()))
                 .map(state -> new Candidacy(
                         state.replica.group(), state.replica.last(), hasBetterCandidateTimedOut(state, nowMs)))
@@ -184,11 +247,13 @@ final class FailoverElection {
             return List.of();
         }
         List<UUID> elections = new ArrayList<>();
+        long free = freeSlots(nowMs);
         for (int i = 0; i < candidacies.size(); i++) {
             LeaderlessGroup state = leaderless.get(candidacies.get(i).group());
             if (state != null
                     && state.mayStartElection(nowMs)
-                    && hasMajority(state, preVotesFor(responses, i), nowMs)) {
+                    && hasMajority(state, preVotesFor(responses, i), nowMs)
+                    && (state.urgent || elections.size() < free)) {
                 state.startElection(electionTimeoutMs(), nowMs);
                 elections.add(candidacies.get(i).group());
             }

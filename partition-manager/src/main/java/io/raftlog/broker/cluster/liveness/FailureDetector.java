@@ -5,12 +5,12 @@ import io.raftlog.broker.cluster.liveness.PreVoteRequest.Candidacy;
 import io.raftlog.broker.config.LivenessSettings;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -22,11 +22,11 @@ import java.util.stream.Collectors;
  * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */
 final class FailureDetector {
-    /** For this long after a node becomes suspected, the groups that it led are checked at every tick. */
+    /** For this long after a node becomes suspected, or a group fails over, its groups are checked at every tick. */
     private static final long URGENT_PERIOD_MS = 5_000;
 
     /**
-     * The check interval while all groups wait for pre-votes or elections. Checking all replicas at every tick would
+     * The check interval while all groups wait for pre-votes or elections. Checking these groups at every tick would
      * take CPU time that the elections need.
      */
     private static final long WAITING_CHECK_INTERVAL_MS = 100;
@@ -136,14 +136,15 @@ final class FailureDetector {
     }
 
     /** Updates the suspicions and returns the pre-vote requests to send. Must be called periodically. */
-    List<PendingPreVote> tick(Supplier<List<ElectableReplica>> replicas, long nowMs) {
+    List<PendingPreVote> tick(ElectableReplicas replicas, long nowMs) {
         List<PendingPreVote> requests = new ArrayList<>();
         peers.forEach((node, peer) -> {
             updateSuspicion(peer, nowMs);
             if ((peer.suspected || peer.restarted) && nowMs >= peer.nextCheckMs) {
-                boolean urgent = nowMs - peer.suspectedSinceMs < URGENT_PERIOD_MS;
-                peer.restarted &= urgent;
-                peer.election.observe(replicas.get(), nowMs);
+                peer.restarted &= nowMs - peer.suspectedSinceMs < URGENT_PERIOD_MS;
+                peer.election.observe(replicas.find(node, peer.election.groups()), nowMs);
+                boolean urgent =
+                        nowMs - Math.max(peer.suspectedSinceMs, peer.election.lastElectedMs()) < URGENT_PERIOD_MS;
                 peer.nextCheckMs = nowMs + checkInterval(peer.election, urgent, nowMs);
                 List<Candidacy> candidacies = peer.requestInFlight ? List.of() : peer.election.preVotesToRequest(nowMs);
                 Set<Integer> others = running(peer.election.otherVoters(candidacies), nowMs);
@@ -158,6 +159,15 @@ final class FailureDetector {
             }
         });
         return requests;
+    }
+
+    /** Returns the groups whose election timers must be restarted now; see {@link FailoverElection#takeBacklog}. */
+    List<UUID> takeGroupsToPostpone() {
+        List<UUID> groups = new ArrayList<>();
+        for (Peer peer : peers.values()) {
+            groups.addAll(peer.election.takeBacklog());
+        }
+        return groups;
     }
 
     private static long checkInterval(FailoverElection election, boolean urgent, long nowMs) {
@@ -218,12 +228,14 @@ final class FailureDetector {
     }
 
     /** Handles another node's pre-vote request. */
-    PreVoteResponse handlePreVote(PreVoteRequest request, List<ElectableReplica> replicas, long nowMs) {
+    PreVoteResponse handlePreVote(PreVoteRequest request, ElectableReplicas replicas, long nowMs) {
         Peer peer = peers.get(request.suspectId());
         if (peer == null || (peer.heartbeats.mayBeAlive(nowMs) && !peer.restarted)) {
             return PreVoteResponse.suspectIsAlive();
         }
-        peer.election.observe(replicas, nowMs);
+        Set<UUID> groups = new HashSet<>(peer.election.groups());
+        request.candidacies().forEach(candidacy -> groups.add(candidacy.group()));
+        peer.election.observe(replicas.find(peer.nodeId, groups), nowMs);
         return new PreVoteResponse(false, peer.election.handlePreVote(request, nowMs));
     }
 

@@ -39,9 +39,9 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private static final int ELECTION_THREADS = 4;
 
     /** The replicas on this node; thread-safe. */
-    public interface Replicas {
-        /** All replicas that are open and not empty. */
-        List<ElectableReplica> all();
+    public interface Replicas extends ElectableReplicas {
+        /** Restarts the replica's election timer, without blocking. */
+        void postponeElection(UUID group);
 
         /** Starts an election in which this replica is the candidate. Returns whether it did. */
         boolean startElection(UUID group) throws IOException;
@@ -206,7 +206,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
             return CompletableFuture.completedFuture(PreVoteResponse.suspectIsAlive());
         }
         return CompletableFuture.supplyAsync(
-                () -> detector.handlePreVote(request, replicas.all(), clock.nowMs()), this::submit);
+                () -> detector.handlePreVote(request, replicas, clock.nowMs()), this::submit);
     }
 
     @Override
@@ -253,9 +253,10 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
 
     private void tick() {
         long nowMs = clock.tick(System.nanoTime());
-        List<PendingPreVote> requests = detector.tick(replicas::all, nowMs);
+        List<PendingPreVote> requests = detector.tick(replicas, nowMs);
         publish(detector.peerHealth(nowMs));
         requests.forEach(this::requestPreVotes);
+        detector.takeGroupsToPostpone().forEach(replicas::postponeElection);
         detector.startPings(nowMs).forEach(this::measureRoundTrip);
         roundTripMs = detector.roundTripMs();
     }

@@ -70,6 +70,23 @@ class FailureDetectorProperties {
         });
     }
 
+    /** A group that waits for a slot must not be taken by the other candidate as well. */
+    @Property(tries = 20)
+    void eachGroupOfABacklogHasOneElection(@ForAll long seed, @ForAll @IntRange(max = 2) int delay) {
+        Random random = new Random(seed);
+        SimulatedCluster cluster = new SimulatedCluster(3, random, delay);
+        for (int i = 0; i < 40; i++) {
+            groups(cluster, random, 1, 3);
+        }
+        cluster.runFor(1_000);
+
+        cluster.kill(1);
+        cluster.runFor(4_000);
+
+        assertThat(cluster.leaders.values()).doesNotContain(1);
+        assertThat(cluster.elections).hasSize(40 * GROUPS);
+    }
+
     @Property(tries = 200)
     void anElectionWithoutAWinnerIsFollowedByAnother(
             @ForAll long seed, @ForAll @IntRange(max = 2) int delay, @ForAll @IntRange(min = 1, max = 3) int failures) {

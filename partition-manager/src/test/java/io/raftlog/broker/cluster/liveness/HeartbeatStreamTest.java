@@ -69,9 +69,12 @@ class HeartbeatStreamTest {
 
     private static final class NoReplicas implements Liveness.Replicas {
         @Override
-        public List<ElectableReplica> all() {
+        public List<ElectableReplica> find(int leaderId, Set<UUID> groups) {
             return List.of();
         }
+
+        @Override
+        public void postponeElection(UUID group) {}
 
         @Override
         public boolean startElection(UUID group) {

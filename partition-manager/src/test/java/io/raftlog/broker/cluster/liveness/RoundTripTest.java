@@ -19,8 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RoundTripTest {
     private static final int LEADER = 1;
     private static final int OTHER = 3;
-    private static final List<ElectableReplica> REPLICAS =
-            List.of(new ElectableReplica(new UUID(7, 7), LEADER, Set.of(1, 2, 3), new EntryPosition(4, 9), false));
+    private static final List<ElectableReplica> REPLICAS = List.of(
+            new ElectableReplica(new UUID(7, 7), LEADER, Set.of(1, 2, 3), new EntryPosition(4, 9), false, false));
 
     private final FailureDetector detector = new FailureDetector(2, LivenessSettings.of(Duration.ofMinutes(1)));
 
@@ -68,14 +68,14 @@ class RoundTripTest {
     void aCandidateWaitsLongerForDistantVoters(long roundTripMs, long preVoteTimeoutMs, int retries) {
         distance(OTHER, roundTripMs);
         detector.refused(LEADER, "nothing listens", 0);
-        detector.tick(() -> REPLICAS, 0);
+        detector.tick((leader, groups) -> REPLICAS, 0);
 
-        PendingPreVote first = detector.tick(() -> REPLICAS, 100).get(0);
+        PendingPreVote first = detector.tick((leader, groups) -> REPLICAS, 100).get(0);
         var granted = Map.of(OTHER, new PreVoteResponse(false, List.of(PreVote.GRANTED)));
 
         assertThat(first.timeout()).hasMillis(preVoteTimeoutMs);
         assertThat(detector.receivePreVotes(first.request(), granted, 100)).hasSize(1);
-        assertThat(detector.tick(() -> REPLICAS, 800)).hasSize(retries);
+        assertThat(detector.tick((leader, groups) -> REPLICAS, 800)).hasSize(retries);
     }
 
     private void distance(int node, long roundTripMs) {

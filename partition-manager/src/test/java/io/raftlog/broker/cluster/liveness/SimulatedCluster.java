@@ -151,15 +151,21 @@ final class SimulatedCluster {
                 }
             });
         }
-        for (FailureDetector.PendingPreVote pending : member.detector.tick(() -> replicas(member), localMs)) {
+        for (FailureDetector.PendingPreVote pending : member.detector.tick(replicas(member), localMs)) {
             new PreVoteRound(node, pending).begin();
         }
     }
 
-    private List<ElectableReplica> replicas(Member member) {
-        return member.logs.entrySet().stream()
+    private ElectableReplicas replicas(Member member) {
+        return (leader, groups) -> member.logs.entrySet().stream()
+                .filter(log -> leaders.getOrDefault(log.getKey(), 0) == leader || groups.contains(log.getKey()))
                 .map(log -> new ElectableReplica(
-                        log.getKey(), leaders.getOrDefault(log.getKey(), 0), members.keySet(), log.getValue(), false))
+                        log.getKey(),
+                        leaders.getOrDefault(log.getKey(), 0),
+                        members.keySet(),
+                        log.getValue(),
+                        false,
+                        false))
                 .toList();
     }
 
