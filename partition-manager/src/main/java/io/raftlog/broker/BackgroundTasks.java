@@ -115,13 +115,15 @@ final class BackgroundTasks implements AutoCloseable {
         LeaderBalancer balancer = new LeaderBalancer(
                 nodeId,
                 images::latest,
+                storage.replicas().led()::epochs,
                 groups,
                 transfer,
                 consensus.liveness()::mayLead,
                 id -> storage.replicas()
                         .find(id)
                         .map(LocalPartition::appendNoOp)
-                        .orElse(CompletableFuture.completedFuture(null)));
+                        .orElse(CompletableFuture.completedFuture(null)),
+                System::nanoTime);
         this.balancerTask = node.tasks().create("leader-balancer", () -> {
             balancer.run();
             return config.timing().leaderBalance();

@@ -199,6 +199,7 @@ record Consensus(
         node.resources().add(host);
         host.prefer(metadataGroupId);
         host.holdElections();
+        host.activity().onLeadershipChange(group -> storage.replicas().led().invalidate());
         storage.replicas().serveAllBut(host.quarantined().keySet());
         node.peerPort().complete(host.peers().port());
         serveSeeds(node, host.peers().port(), storage.replicas(), (groupId, atLeastIndex) -> {

@@ -50,7 +50,6 @@ import io.raftlog.broker.listener.kafka.KafkaListener;
 import io.raftlog.broker.login.Logins;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.PeriodicTask;
-import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.LogPolicies;
 import io.raftlog.broker.transaction.TransactionCapacity;
@@ -62,8 +61,6 @@ import io.raftlog.broker.transaction.TransactionMarkers;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.format.Format;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.model.PartitionId;
-import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.ListenerInfo;
 import io.raftlog.protocol.v1.NodeSecurityStatus;
@@ -71,7 +68,6 @@ import io.raftlog.raft.PeerPort;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -237,7 +233,8 @@ record Serving(
                         storage.space().low() || gate.refusal().isPresent(),
                         node.clock().ownMillis(),
                         consensus.freshness().ownVersion(),
-                        leaderships(storage.replicas()),
+                        new ReportedLeaders.Report(
+                                true, storage.replicas().led().epochs()),
                         kafkaAddresses,
                         clientAddresses,
                         Format.NEWEST_LEVEL,
@@ -541,17 +538,6 @@ record Serving(
                 }))
                 .wake();
         return commands;
-    }
-
-    private static ReportedLeaders.Report leaderships(LocalPartitions partitions) {
-        Map<PartitionId, Integer> epochs = new HashMap<>();
-        for (LocalPartition partition : partitions.all()) {
-            int epoch = partition.leadingEpoch();
-            if (epoch != 0) {
-                epochs.put(partition.id(), epoch);
-            }
-        }
-        return new ReportedLeaders.Report(true, epochs);
     }
 
     private static String version() {

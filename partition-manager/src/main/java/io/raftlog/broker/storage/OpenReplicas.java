@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The replicas whose files are open on this node. A replica serves requests once its Raft group is open as well.
@@ -32,6 +33,9 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
     private final PartitionReplica.Observer observer;
     private final Map<PartitionId, PartitionReplica> opening = new ConcurrentHashMap<>();
     private final Map<PartitionId, PartitionReplica> serving = new ConcurrentHashMap<>();
+    private final LedPartitions led = new LedPartitions(this, System::nanoTime);
+
+    private final AtomicLong version = new AtomicLong();
 
     /** @param executor runs callbacks after a commit */
     public OpenReplicas(
@@ -75,12 +79,16 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         PartitionReplica opened = opening.remove(id);
         if (opened != null) {
             serving.put(id, opened);
+            led.invalidate();
+            version.incrementAndGet();
         }
     }
 
     @Override
     public void retire(PartitionId id) {
         serving.remove(id);
+        led.invalidate();
+        version.incrementAndGet();
     }
 
     @Override
@@ -91,6 +99,15 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
     @Override
     public Optional<LocalPartition> find(PartitionId id) {
         return Optional.ofNullable(serving.get(id));
+    }
+
+    public LedPartitions led() {
+        return led;
+    }
+
+    /** A number that changes whenever {@link #replicas} does. */
+    long version() {
+        return version.get();
     }
 
     /** Returns a partition's replica; empty unless the replica is serving requests. */

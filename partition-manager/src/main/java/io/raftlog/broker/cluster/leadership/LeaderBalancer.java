@@ -2,11 +2,12 @@ package io.raftlog.broker.cluster.leadership;
 
 import io.raftlog.metadata.LeaderPreference;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.RaftGroupStatus;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -16,13 +17,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership of the partitions that this node leads to their preferred leaders, one partition at a time, once
- * the preferred leader is alive and caught up. This rebalances leadership after topic creation and node restarts.
+ * Transfers leadership of the partitions that this node leads to their preferred leaders, once the preferred leader is
+ * alive and caught up. This rebalances leadership after topic creation and node restarts.
  *
  * <p>Confined to one thread.
  */
@@ -30,6 +33,9 @@ public final class LeaderBalancer {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
     /** The group accepts no writes during a transfer, so the timeout is short. */
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
+
+    /** Transfers that end within this time leave enough of the timeout to run twice as many. */
+    private static final Duration QUICK_TRANSFER = TRANSFER_TIMEOUT.dividedBy(5);
     /**
      * The preferred leader must be eligible for this many balancing passes in a row. Otherwise a stopping node could
      * get back the leadership that it has just handed over.
@@ -47,10 +53,13 @@ public final class LeaderBalancer {
 
     private final int nodeId;
     private final Supplier<MetadataImage> images;
+    private final Supplier<Map<PartitionId, Integer>> led;
     private final RaftGroups groups;
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
     private final Function<PartitionId, CompletableFuture<?>> appendNoOp;
+    private final LongSupplier nanoTime;
+
     /**
      * The no-op entry that was proposed in each partition to learn its followers' positions. A completed one is removed
      * when the next pass begins, so a partition has at most one in flight.
@@ -66,7 +75,17 @@ public final class LeaderBalancer {
     /** The high watermark of each partition at the last pass. */
     private final Map<UUID, Long> committed = new HashMap<>();
 
+    /** The partitions that this node leads although it is not their preferred leader. */
+    private List<PartitionId> misplaced = List.of();
+
+    // The inputs from which misplaced was computed.
+    private Map<PartitionId, Integer> seenEpochs = Map.of();
+    private long seenVersion = -1;
+
+    private record Transfer(PartitionId partition, int target) {}
+
     /**
+     * @param led the partitions that this node leads, with their leader epochs
      * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead tests whether a node is eligible for leadership
      * @param appendNoOp appends a no-op entry to a partition's Raft log
@@ -74,45 +93,76 @@ public final class LeaderBalancer {
     public LeaderBalancer(
             int nodeId,
             Supplier<MetadataImage> images,
+            Supplier<Map<PartitionId, Integer>> led,
             RaftGroups groups,
             Duration contactTimeout,
             IntPredicate mayLead,
-            Function<PartitionId, CompletableFuture<?>> appendNoOp) {
+            Function<PartitionId, CompletableFuture<?>> appendNoOp,
+            LongSupplier nanoTime) {
         this.nodeId = nodeId;
         this.images = images;
+        this.led = led;
         this.groups = groups;
         this.contactTimeout = contactTimeout;
         this.mayLead = mayLead;
         this.appendNoOp = appendNoOp;
+        this.nanoTime = nanoTime;
     }
 
-    /** Runs one pass over all partitions. The pass stops at the first failed transfer. */
+    /**
+     * Runs one pass, which stops after a failed transfer. A partition accepts no writes during its transfer. So the
+     * pass begins with one transfer, and runs more at a time only while they end quickly.
+     */
     public void run() throws InterruptedException {
-        Set<UUID> open = groups.open();
-        eligiblePasses.keySet().retainAll(open);
-        committed.keySet().retainAll(open);
+        MetadataImage image = images.get();
+        findMisplaced(image);
         noOps.values().removeIf(CompletableFuture::isDone);
         passesSinceTransfer.replaceAll((group, passes) -> passes + 1);
         passesSinceTransfer.values().removeIf(passes -> passes > RETURN_WINDOW_PASSES);
-        MetadataImage image = images.get();
-        for (RegisteredTopic topic : image.topics().values()) {
-            var preference = new LeaderPreference(image, topic);
-            for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                int preferred = preference.bestLeader(partition, node -> node == nodeId || mayLead.test(node));
-                PartitionId id = topic.partitionId(partition);
-                if (isMoving(id, preferred) || !mayTakeOver(id, preferred)) {
-                    eligiblePasses.remove(id.asUuid());
-                } else if (passesSinceTransfer.remove(id.asUuid()) != null) {
-                    eligiblePasses.put(id.asUuid(), -RETURN_BACKOFF_PASSES);
-                } else if (eligiblePasses.merge(id.asUuid(), 1, Integer::sum) >= STABLE_PASSES) {
-                    eligiblePasses.remove(id.asUuid());
-                    if (!transfer(id.asUuid(), preferred, topic.name() + "/" + partition)) {
-                        eligiblePasses.put(id.asUuid(), -FAILURE_BACKOFF_PASSES);
-                        return;
-                    }
+        List<Transfer> batch = new ArrayList<>();
+        int batchSize = 1;
+        for (PartitionId id : misplaced) {
+            int preferred =
+                    preference(id, image).bestLeader(id.partition(), node -> node == nodeId || mayLead.test(node));
+            if (isMoving(id, preferred) || !mayTakeOver(id, preferred)) {
+                eligiblePasses.remove(id.asUuid());
+            } else if (passesSinceTransfer.remove(id.asUuid()) != null) {
+                eligiblePasses.put(id.asUuid(), -RETURN_BACKOFF_PASSES);
+            } else if (eligiblePasses.merge(id.asUuid(), 1, Integer::sum) >= STABLE_PASSES) {
+                batch.add(new Transfer(id, preferred));
+            }
+            if (batch.size() == batchSize) {
+                long startNanos = nanoTime.getAsLong();
+                if (!transfer(batch, image)) {
+                    return;
                 }
+                batch.clear();
+                batchSize = nanoTime.getAsLong() - startNanos < QUICK_TRANSFER.toNanos()
+                        ? Math.min(2 * batchSize, LeadershipHandover.MAX_CONCURRENT_TRANSFERS)
+                        : Math.max(1, batchSize / 2);
             }
         }
+        transfer(batch, image);
+    }
+
+    private void findMisplaced(MetadataImage image) {
+        Map<PartitionId, Integer> epochs = led.get();
+        if (image.version() == seenVersion && epochs.equals(seenEpochs)) {
+            return;
+        }
+        seenVersion = image.version();
+        seenEpochs = epochs;
+        misplaced = epochs.keySet().stream()
+                .filter(id -> image.contains(id) && preference(id, image).preferredLeader(id.partition()) != nodeId)
+                .sorted()
+                .toList();
+        Set<UUID> groupIds = misplaced.stream().map(PartitionId::asUuid).collect(Collectors.toSet());
+        eligiblePasses.keySet().retainAll(groupIds);
+        committed.keySet().retainAll(groupIds);
+    }
+
+    private static LeaderPreference preference(PartitionId id, MetadataImage image) {
+        return new LeaderPreference(image, image.topic(id.topicId()).orElseThrow());
     }
 
     /**
@@ -150,13 +200,32 @@ public final class LeaderBalancer {
         return TransferTargets.caughtUp(status, contactTimeout).anyMatch(follower -> follower.nodeId() == preferred);
     }
 
-    private boolean transfer(UUID group, int preferred, String name) throws InterruptedException {
+    /** Runs the transfers concurrently, and returns whether all have succeeded. */
+    private boolean transfer(List<Transfer> batch, MetadataImage image) throws InterruptedException {
+        List<CompletableFuture<Boolean>> results = batch.stream()
+                .map(transfer ->
+                        groups.transferLeadership(transfer.partition().asUuid(), transfer.target(), TRANSFER_TIMEOUT))
+                .toList();
+        boolean all = true;
+        for (int i = 0; i < batch.size(); i++) {
+            PartitionId id = batch.get(i).partition();
+            if (await(results.get(i), batch.get(i).target(), image.nameOf(id))) {
+                eligiblePasses.remove(id.asUuid());
+                passesSinceTransfer.put(id.asUuid(), 0);
+            } else {
+                eligiblePasses.put(id.asUuid(), -FAILURE_BACKOFF_PASSES);
+                all = false;
+            }
+        }
+        return all;
+    }
+
+    private static boolean await(CompletableFuture<Boolean> transfer, int preferred, String name)
+            throws InterruptedException {
         String reason = "the transfer was refused";
         try {
-            if (groups.transferLeadership(group, preferred, TRANSFER_TIMEOUT)
-                    .get(2 * TRANSFER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (transfer.get(2 * TRANSFER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 LOG.info("transferred leadership of {} to node {}, its preferred leader", name, preferred);
-                passesSinceTransfer.put(group, 0);
                 return true;
             }
         } catch (ExecutionException e) {

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class LeadershipHandover {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipHandover.class);
     /** The number of concurrent leadership transfers is limited, because each one causes an election. */
-    private static final int MAX_CONCURRENT_TRANSFERS = 8;
+    static final int MAX_CONCURRENT_TRANSFERS = 8;
 
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
 
@@ -74,8 +74,14 @@ public final class LeadershipHandover {
         int handedOver = 0;
         List<Transfer> transfers = transfers();
         while (!transfers.isEmpty() && System.nanoTime() < deadlineNanos) {
-            handedOver +=
-                    run(transfers.subList(0, Math.min(MAX_CONCURRENT_TRANSFERS, transfers.size())), deadlineNanos);
+            for (int i = 0; i < transfers.size() && System.nanoTime() < deadlineNanos; i += MAX_CONCURRENT_TRANSFERS) {
+                // A successor may have failed since the transfers were planned.
+                List<Transfer> batch =
+                        transfers.subList(i, Math.min(i + MAX_CONCURRENT_TRANSFERS, transfers.size())).stream()
+                                .filter(transfer -> mayLead.test(transfer.successor()))
+                                .toList();
+                handedOver += run(batch, deadlineNanos);
+            }
             transfers = transfers();
         }
         return handedOver;

@@ -73,6 +73,9 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
         beat.kafkaAddresses().forEach((name, address) -> heartbeat.putKafkaAddresses(name, address.toString()));
         beat.clientAddresses().forEach((name, address) -> heartbeat.putClientAddresses(name, address.toString()));
         Map<PartitionId, Integer> epochs = beat.leads().epochs();
+        if (epochs.equals(reported)) {
+            return heartbeat.build();
+        }
         epochs.forEach((partition, epoch) -> {
             if (!epoch.equals(reported.get(partition))) {
                 heartbeat

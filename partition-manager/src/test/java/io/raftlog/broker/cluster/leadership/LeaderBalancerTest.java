@@ -9,11 +9,14 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class LeaderBalancerTest {
@@ -22,11 +25,19 @@ class LeaderBalancerTest {
     private final List<PartitionId> noOps = new ArrayList<>();
     private final CompletableFuture<Void> noOp = new CompletableFuture<>();
     private final Set<Integer> ineligible = new HashSet<>();
+    private Duration transferTime = Duration.ZERO;
     private final LeaderBalancer balancer = new LeaderBalancer(
-            1, metadata::image, groups, Duration.ofSeconds(2), node -> !ineligible.contains(node), id -> {
+            1,
+            metadata::image,
+            this::led,
+            groups,
+            Duration.ofSeconds(2),
+            node -> !ineligible.contains(node),
+            id -> {
                 noOps.add(id);
                 return noOp;
-            });
+            },
+            () -> groups.transfers.size() * this.transferTime.toNanos());
     private final RegisteredTopic orders = metadata.create("orders", 3, 3);
     /** The second partition, whose preferred leader is node 2. */
     private final UUID second = orders.partitionId(1).asUuid();
@@ -127,6 +138,59 @@ class LeaderBalancerTest {
         passes(30);
 
         assertThat(groups.transfers).hasSize(1);
+    }
+
+    @Test
+    void onePassMovesAllLeadersThatAreDue() throws Exception {
+        List<UUID> misplaced = leadForOthers(30);
+
+        passes(3);
+
+        assertThat(groups.transfers).extracting(Transfer::group).isEqualTo(misplaced);
+    }
+
+    /** The batches have 1, 2, 4 and then 8 transfers. */
+    @Test
+    void aPassEndsWithTheBatchInWhichATransferFails() throws Exception {
+        List<UUID> misplaced = leadForOthers(30);
+        groups.refusingTransfers.add(misplaced.get(3));
+
+        passes(3);
+
+        assertThat(groups.transfers).hasSize(7);
+    }
+
+    @Test
+    void slowTransfersRunOneAtATime() throws Exception {
+        List<UUID> misplaced = leadForOthers(30);
+        groups.refusingTransfers.add(misplaced.get(3));
+        transferTime = Duration.ofMillis(500);
+
+        passes(3);
+
+        assertThat(groups.transfers).hasSize(4);
+    }
+
+    /** Leads all partitions of a new topic, and returns those whose preferred leader is another node. */
+    private List<UUID> leadForOthers(int partitions) {
+        RegisteredTopic topic = metadata.create("large", partitions, 3);
+        List<PartitionId> all =
+                IntStream.range(0, partitions).mapToObj(topic::partitionId).toList();
+        all.forEach(id -> groups.lead(id.asUuid(), 7, follower(2, 0, 10), follower(3, 0, 10)));
+        return all.stream()
+                .filter(id -> metadata.image().replicas(id).get(0) != 1)
+                .map(PartitionId::asUuid)
+                .toList();
+    }
+
+    private Map<PartitionId, Integer> led() {
+        Map<PartitionId, Integer> epochs = new HashMap<>();
+        groups.statuses.forEach((group, status) -> {
+            if (status.leaderReady()) {
+                epochs.put(PartitionId.fromUuid(group), (int) status.term());
+            }
+        });
+        return epochs;
     }
 
     private void passes(int count) throws InterruptedException {

@@ -43,6 +43,9 @@ public final class MemoryGroups implements RaftGroups {
     final List<Transfer> transfers = new ArrayList<>();
     boolean transfersSucceed = true;
 
+    /** The groups whose transfers fail even if {@link #transfersSucceed}. */
+    final Set<UUID> refusingTransfers = new HashSet<>();
+
     @Override
     public void add(UUID groupId, List<RaftMember> group, ReplicaHistory history) throws IOException {
         histories.put(groupId, history);
@@ -121,10 +124,11 @@ public final class MemoryGroups implements RaftGroups {
     @Override
     public CompletableFuture<Boolean> transferLeadership(UUID groupId, int toNodeId, Duration timeout) {
         transfers.add(new Transfer(groupId, toNodeId));
-        if (transfersSucceed) {
+        boolean succeeds = transfersSucceed && !refusingTransfers.contains(groupId);
+        if (succeeds) {
             statuses.put(groupId, following(toNodeId));
         }
-        return CompletableFuture.completedFuture(transfersSucceed);
+        return CompletableFuture.completedFuture(succeeds);
     }
 
     /** Makes this node the leader of the group, with the given followers. */

@@ -1,0 +1,69 @@
+package io.raftlog.broker.storage;
+
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.LocalPartition;
+import io.raftlog.raft.GroupActivity;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Caches the partitions that this node leads, because each heartbeat reports them.
+ *
+ * <p>Thread-safe.
+ */
+public final class LedPartitions {
+    private static final Logger LOG = LoggerFactory.getLogger(LedPartitions.class);
+
+    private final LocalPartitions partitions;
+    private final LongSupplier nanoTime;
+    private volatile boolean stale = true;
+
+    // These fields are guarded by this.
+    private Map<PartitionId, Integer> epochs = Map.of();
+    private long readAtNanos;
+
+    LedPartitions(LocalPartitions partitions, LongSupplier nanoTime) {
+        this.partitions = partitions;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Call this after a replica may have gained or lost leadership. Does not block. */
+    public void invalidate() {
+        stale = true;
+    }
+
+    /**
+     * Returns the leader epoch of each partition that this node leads. The result is the same instance until one of
+     * them changes, so comparing two results is cheap.
+     */
+    public synchronized Map<PartitionId, Integer> epochs() {
+        long nowNanos = nanoTime.getAsLong();
+        boolean expected = stale;
+        if (expected || nowNanos - readAtNanos >= GroupActivity.FULL_PASS_INTERVAL.toNanos()) {
+            stale = false;
+            readAtNanos = nowNanos;
+            Map<PartitionId, Integer> now = read();
+            if (!now.equals(epochs)) {
+                if (!expected && !stale) {
+                    LOG.info("the periodic check has found a change in the partitions that this node leads");
+                }
+                epochs = Map.copyOf(now);
+            }
+        }
+        return epochs;
+    }
+
+    private Map<PartitionId, Integer> read() {
+        Map<PartitionId, Integer> led = new HashMap<>();
+        for (LocalPartition partition : partitions.all()) {
+            int epoch = partition.leadingEpoch();
+            if (epoch != 0) {
+                led.put(partition.id(), epoch);
+            }
+        }
+        return led;
+    }
+}
