@@ -226,6 +226,7 @@ public final class Node implements AutoCloseable {
                 context.threads().bulk(),
                 consensus.reports()::report));
         storage.state().watchPeers(consensus.liveness()::producerLimit);
+        storage.state().watchBusy(consensus.host().activity()::busy);
         measureBudgets(context, consensus, coordinator);
         Recovery recovery = Recovery.start(context, storage, consensus);
         Serving serving = Serving.start(context, storage, consensus, logs, coordinator, recovery);

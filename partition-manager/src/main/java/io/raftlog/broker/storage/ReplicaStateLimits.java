@@ -8,10 +8,15 @@ import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +38,9 @@ public final class ReplicaStateLimits {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaStateLimits.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
 
+    /** How often idle replicas are visited. Their producers expire, and retention shrinks their logs. */
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
+
     /** The heap budgeted per producer. It covers the two copies of the producer's state that a leader has. */
     private static final long PRODUCER_BYTES = 500;
 
@@ -49,12 +57,21 @@ public final class ReplicaStateLimits {
     private final long heap;
 
     private volatile IntSupplier peersProducerLimit = () -> UNLIMITED;
+    private volatile Supplier<Set<UUID>> busyGroups = Set::of;
     private volatile int ownProducerLimit = UNLIMITED;
     private volatile int producerLimit;
     private volatile long producerBytes;
     private volatile long abortedBytes;
     private volatile int abortedLimit = UNLIMITED;
     private volatile Set<PartitionId> fullPartitions = Set.of();
+
+    // These fields are used only by update.
+    private final Map<UUID, Usage> usage = new HashMap<>();
+    private long visitedAllNanos;
+    private long seenVersion = -1;
+
+    /** What a replica had when it was last visited. */
+    private record Usage(PartitionId id, int producers, int abortedBytes, int segments) {}
 
     /**
      * @param maxProducers the configured limit for one partition
@@ -70,6 +87,11 @@ public final class ReplicaStateLimits {
     /** @param producerLimit supplies the lowest {@link #ownProducerLimit} that the other nodes have announced */
     public void watchPeers(IntSupplier producerLimit) {
         peersProducerLimit = producerLimit;
+    }
+
+    /** @param groups supplies the Raft groups that have applied commands lately; only their replicas can have grown */
+    public void watchBusy(Supplier<Set<UUID>> groups) {
+        busyGroups = groups;
     }
 
     /** The number of producers that a partition may have now. */
@@ -157,18 +179,15 @@ public final class ReplicaStateLimits {
 
     /** Recomputes the limits, and expires idle producers. Returns the delay until the next call. */
     public Duration update(OpenReplicas open, long nowNanos) {
-        Collection<PartitionReplica> replicas = open.replicas();
-        boolean scarce = countProducers(
-                replicas.stream().mapToInt(PartitionReplica::producerCount).toArray());
-        countAborted(replicas.stream().mapToInt(PartitionReplica::abortedBytes).toArray());
-        fullPartitions = replicas.stream()
-                .filter(replica -> isFull(replica.producerCount(), replica::abortedBytes))
-                .map(PartitionReplica::id)
+        Collection<PartitionReplica> replicas = visit(open, nowNanos);
+        boolean scarce = countProducers(counts(Usage::producers));
+        countAborted(counts(Usage::abortedBytes));
+        fullPartitions = usage.values().stream()
+                .filter(replica -> isFull(replica.producers(), replica::abortedBytes))
+                .map(Usage::id)
                 .collect(Collectors.toUnmodifiableSet());
         // Derive the segment limit from half of the segments' heap share, because their indexes need the other half.
-        int segmentLimit = fairLimit(
-                replicas.stream().mapToInt(PartitionReplica::segmentCount).toArray(),
-                HeapShare.SEGMENTS.bytes(heap) / 2 / SEGMENT_BYTES);
+        int segmentLimit = fairLimit(counts(Usage::segments), HeapShare.SEGMENTS.bytes(heap) / 2 / SEGMENT_BYTES);
         for (PartitionReplica replica : replicas) {
             replica.maintainer().setSegmentLimit(segmentLimit);
             try {
@@ -178,6 +197,33 @@ public final class ReplicaStateLimits {
             }
         }
         return INTERVAL;
+    }
+
+    /** Updates the usage of the replicas that are due, and returns them. */
+    private Collection<PartitionReplica> visit(OpenReplicas open, long nowNanos) {
+        Collection<PartitionReplica> due;
+        long version = open.version();
+        if (version != seenVersion || nowNanos - visitedAllNanos >= IDLE_INTERVAL.toNanos()) {
+            seenVersion = version;
+            visitedAllNanos = nowNanos;
+            usage.clear();
+            due = open.replicas();
+        } else {
+            due = busyGroups.get().stream()
+                    .flatMap(group ->
+                            Optional.ofNullable(usage.get(group)).flatMap(known -> open.replica(known.id())).stream())
+                    .toList();
+        }
+        for (PartitionReplica replica : due) {
+            usage.put(
+                    replica.id().asUuid(),
+                    new Usage(replica.id(), replica.producerCount(), replica.abortedBytes(), replica.segmentCount()));
+        }
+        return due;
+    }
+
+    private int[] counts(ToIntFunction<Usage> count) {
+        return usage.values().stream().mapToInt(count).toArray();
     }
 
     void countAborted(int[] bytes) {
