@@ -200,6 +200,7 @@ record Consensus(
         host.prefer(metadataGroupId);
         host.holdElections();
         host.activity().onLeadershipChange(group -> storage.replicas().led().invalidate());
+        node.monitoring().ifPresent(monitoring -> host.onJournalForce(monitoring.metrics()::forced));
         storage.replicas().serveAllBut(host.quarantined().keySet());
         node.peerPort().complete(host.peers().port());
         serveSeeds(node, host.peers().port(), storage.replicas(), (groupId, atLeastIndex) -> {

@@ -95,7 +95,7 @@ class LostMajorityTest {
     void nodesWithReplacedDisksSayThatWaitingDoesNotHelpAndRejoinAfterTheRecovery() throws Exception {
         // Without a checkpoint, the survivor's metadata is only in its Raft log.
         try (var nodes = new TestCluster(folder, 3)
-                .with(Map.of("checkpoint.interval.ms", "600000", "raft.log.segment.bytes", "1048576"))
+                .with(Map.of("checkpoint.interval.ms", "600000", "checkpoint.interval.bytes", "1048576"))
                 .start()) {
             PartitionId id = nodes.createPartition("orders");
             nodes.append(id, "a");

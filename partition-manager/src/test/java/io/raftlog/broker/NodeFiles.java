@@ -1,7 +1,9 @@
 package io.raftlog.broker;
 
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.raft.journal.SavedLog;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,8 +15,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The files of a node in a test cluster, and ways to damage them. */
@@ -22,20 +22,13 @@ record NodeFiles(Path root) {
     /** A byte position inside a segment's first record, which follows the 61-byte batch header. */
     private static final long IN_FIRST_RECORD = 66;
 
-    private static final Pattern FIRST_ENTRY = Pattern.compile("log_(?:inprogress_)?(\\d+).*");
-
     static UUID groupOf(PartitionId id) {
         return new io.raftlog.model.PartitionId(ByteStrings.uuid(id.getTopicId()), id.getPartition()).asUuid();
     }
 
     /** The lowest index in the Raft log of a group. */
     long firstEntry(UUID group) throws IOException {
-        return raftLog(group).stream()
-                .map(file -> FIRST_ENTRY.matcher(file.getFileName().toString()))
-                .filter(Matcher::matches)
-                .mapToLong(name -> Long.parseLong(name.group(1)))
-                .min()
-                .orElse(0);
+        return SavedLog.read(new LocalDisk(), raft(group)).orElseThrow().startIndex();
     }
 
     /** Deletes the partition's checkpoint, so that the state from purged Raft entries is lost. */
@@ -128,14 +121,6 @@ record NodeFiles(Path root) {
 
     private Path raft(UUID group) {
         return root.resolve("raft/" + group);
-    }
-
-    private List<Path> raftLog(UUID group) throws IOException {
-        try (Stream<Path> files = Files.list(raft(group).resolve("current"))) {
-            return files.filter(file ->
-                            FIRST_ENTRY.matcher(file.getFileName().toString()).matches())
-                    .toList();
-        }
     }
 
     private static void delete(Path tree) throws IOException {

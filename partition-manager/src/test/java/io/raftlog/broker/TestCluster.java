@@ -343,7 +343,7 @@ final class TestCluster implements AutoCloseable {
         settings.put("peer.silence.ms", "3000");
         settings.put("segment.bytes", "1048576");
         // Use small values, so that every test takes checkpoints and purges Raft logs.
-        settings.put("raft.log.segment.bytes", "4096");
+        settings.put("checkpoint.interval.bytes", "4096");
         settings.put("checkpoint.interval.ms", "500");
         settings.put("leader.balance.interval.ms", "100");
         settings.putAll(overrides);

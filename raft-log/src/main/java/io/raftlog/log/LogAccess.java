@@ -5,18 +5,24 @@ import java.nio.file.Path;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Guards changes to a log with two locks: one for the writer and one for maintenance (retention and compaction). After
+ * Guards changes to a log with three locks: for the writer, for maintenance (retention and compaction) and for forces. After
  * a failed write the log rejects all changes, because its on-disk state is unknown until it is reopened.
  *
  * <p>Thread-safe.
  */
 final class LogAccess {
     /**
-     * Held while the tail of the log is modified by an append, flush, truncation or roll. Maintenance rarely takes it.
+     * Held while the tail of the log is modified by an append, truncation or roll. Maintenance rarely takes it.
      */
     private final ReentrantLock writeLock = new ReentrantLock();
     /** Held while sealed segments are deleted or replaced. */
     private final ReentrantLock maintenanceLock = new ReentrantLock();
+
+    /**
+     * Held while the active segment is forced or replaced. Appends do not take it. Forces must not overlap, because Linux
+     * reports a failed write to only one of them. It is taken after the other locks.
+     */
+    private final ReentrantLock forceLock = new ReentrantLock();
 
     private final Path directory;
     private volatile boolean closed;
@@ -43,6 +49,11 @@ final class LogAccess {
         exclusively(writeLock, work);
     }
 
+    /** Runs an operation that forces or replaces the active segment. If it fails, the log rejects all further changes. */
+    void force(Work work) throws IOException {
+        exclusively(forceLock, () -> change(work));
+    }
+
     /** Runs an operation that modifies sealed segments. If it fails, the log rejects all further changes. */
     void maintain(Work work) throws IOException {
         exclusively(maintenanceLock, () -> change(work));
@@ -54,17 +65,19 @@ final class LogAccess {
     }
 
     /**
-     * Acquires both locks, marks the log as closed and runs {@code last}. Does nothing if the log is already closed.
+     * Acquires all locks, marks the log as closed and runs {@code last}. Does nothing if the log is already closed.
      */
     void close(Work last) throws IOException {
         writeLock.lock();
         maintenanceLock.lock();
+        forceLock.lock();
         try {
             if (!closed) {
                 closed = true;
                 last.run();
             }
         } finally {
+            forceLock.unlock();
             maintenanceLock.unlock();
             writeLock.unlock();
         }

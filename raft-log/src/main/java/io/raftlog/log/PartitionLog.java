@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
 /**
  * A partition's records on disk: record batches in segment files with sparse indexes.
  *
- * <p>Two threads may modify the log concurrently: the writer modifies the tail ({@link #append}, {@link #flush},
+ * <p>Two threads may modify the log concurrently: the writer modifies the tail ({@link #append},
  * {@link #truncateTo}), and maintenance changes committed segments ({@link #roll}, {@link #deleteBefore}, compaction).
  * All other methods are thread-safe. After an I/O failure in either thread, all changes fail, because the on-disk state
  * is unknown until the log is reopened.
@@ -30,8 +30,6 @@ public final class PartitionLog implements Closeable {
     private volatile LogSettings settings;
     private volatile LogView view;
     private volatile long durableEndOffset;
-    /** Whether there are appended bytes that are not forced yet. Used only by the writer. */
-    private boolean dirty;
 
     private PartitionLog(Disk disk, Path directory, LogSettings settings, LogView view, RecoveryReport recovery) {
         this.disk = disk;
@@ -136,10 +134,9 @@ public final class PartitionLog implements Closeable {
         }
         access.write(() -> {
             if (!fitsActive(run)) {
-                rollActive();
+                access.force(this::rollActive);
             }
             view.active().append(run.spans(), run.bytes());
-            dirty = true;
             publish(current -> current.appended(run.sizeBytes(), run.endOffset()));
         });
     }
@@ -160,7 +157,6 @@ public final class PartitionLog implements Closeable {
         LogView current = view;
         current.active().seal(disk);
         durableEndOffset = current.endOffset();
-        dirty = false;
         Segment next = LogRecovery.newSegment(disk, new SegmentFiles(directory, current.endOffset()), settings);
         disk.syncDirectory(directory);
         publish(before -> before.rolled(next));
@@ -174,7 +170,7 @@ public final class PartitionLog implements Closeable {
     public void roll() throws IOException {
         access.write(() -> {
             if (view.activeBytes() > 0) {
-                rollActive();
+                access.force(this::rollActive);
             }
         });
     }
@@ -189,13 +185,13 @@ public final class PartitionLog implements Closeable {
         return reader.segments();
     }
 
-    /** Forces all appended batches to disk. */
+    /** Forces the batches that were appended before the call. Appends need not wait for it. */
     public void flush() throws IOException {
-        access.write(() -> {
-            if (dirty) {
-                view.active().force();
-                durableEndOffset = view.endOffset();
-                dirty = false;
+        access.force(() -> {
+            LogView current = view;
+            if (durableEndOffset < current.endOffset()) {
+                current.active().force();
+                durableEndOffset = current.endOffset();
             }
         });
     }
@@ -244,7 +240,7 @@ public final class PartitionLog implements Closeable {
             throw new IllegalArgumentException(
                     "cannot truncate to offset " + offset + ", it lies inside a batch of " + last.path());
         }
-        access.write(() -> {
+        access.write(() -> access.force(() -> {
             // Publish the new view before modifying the files, so that concurrent readers detect the truncation and
             // retry.
             publish(before -> before.truncated(last, position, offset));
@@ -252,10 +248,9 @@ public final class PartitionLog implements Closeable {
                 delete(current.segments().get(i));
             }
             deleteIndexes(last.files());
-            durableEndOffset = Math.min(durableEndOffset, offset);
             last.truncateTo(position, offset);
-            dirty = false;
-        });
+            durableEndOffset = offset;
+        }));
     }
 
     /** Deletes the segments that lie wholly below {@code offset}, but never the active one. */

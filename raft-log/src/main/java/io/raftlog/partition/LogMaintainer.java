@@ -86,7 +86,7 @@ public final class LogMaintainer {
     /**
      * The latest roll of the Raft log. While it is in flight, {@link #compactWithoutDelay} does not start another roll.
      */
-    private volatile CompletableFuture<?> rolling = CompletableFuture.completedFuture(null);
+    private volatile CompletableFuture<?> emptyEntry = CompletableFuture.completedFuture(null);
 
     /**
      * @param advance advances the log start offset if this replica leads
@@ -241,16 +241,15 @@ public final class LogMaintainer {
         if (mayRoll(segments.get(segments.size() - 1), true)) {
             log().roll();
         }
-        if (machine.leaderTerm() != 0 && rolling.isDone()) {
-            // Roll the Raft log even if it was rolled before. Rolling proposes a command, and in an idle topic the
-            // followers learn the commit index from that command.
-            rollRaftLog(requestedUpTo);
+        if (machine.leaderTerm() != 0 && emptyEntry.isDone()) {
+            // Propose even if that was done before: in an idle topic the followers learn the commit index from the
+            // entry.
+            proposeEmptyEntry(requestedUpTo);
         }
     }
 
     /**
-     * Requests a purge of the Raft entries whose records are due for compaction. The leader also rolls the Raft log,
-     * because only closed Raft log files can be purged and an idle topic would never fill the open one.
+     * Requests a purge of the Raft entries whose records are due for compaction. The leader also proposes an entry without records, because the last entry of a Raft log is never purged.
      *
      * @return whether compaction is blocked until the Raft log is purged
      */
@@ -265,18 +264,18 @@ public final class LogMaintainer {
         }
         machine.requestPurgeBelow(due);
         if (machine.leaderTerm() != 0 && due > releasedBelow) {
-            rollRaftLog(end);
+            proposeEmptyEntry(end);
         }
         return true;
     }
 
     /**
-     * Rolls the Raft log on every replica, by proposing an {@code AdvanceLogStart} command that leaves the log start
-     * offset unchanged. Every such command begins a new Raft log file.
+     * Proposes an {@code AdvanceLogStart} command that leaves the log start
+     * offset unchanged.
      */
-    private void rollRaftLog(long highWatermark) {
+    private void proposeEmptyEntry(long highWatermark) {
         releasedBelow = highWatermark;
-        rolling = advance.apply(machine.logStartOffset()).thenAccept(result -> {
+        emptyEntry = advance.apply(machine.logStartOffset()).thenAccept(result -> {
             if (!(result instanceof AppendResult.Appended)) {
                 releasedBelow = 0;
             }

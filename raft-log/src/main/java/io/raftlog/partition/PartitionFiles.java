@@ -24,10 +24,12 @@ import java.util.Optional;
  * <p>Confined to one thread.
  */
 final class PartitionFiles implements ReplicaFiles {
+    private final OpenFiles files;
     private final PartitionLog log;
 
-    PartitionFiles(PartitionLog log) {
-        this.log = log;
+    PartitionFiles(OpenFiles files) {
+        this.files = files;
+        this.log = files.log();
     }
 
     @Override
@@ -59,6 +61,23 @@ final class PartitionFiles implements ReplicaFiles {
             case EXTENT -> Optional.empty();
             case CONTENT -> compare(append);
         };
+    }
+
+    @Override
+    public void restore(ByteBuffer command, ByteBuffer data) throws IOException {
+        try {
+            if (PartitionLogCommandCodec.decode(command) instanceof AppendBatches append
+                    && append.baseOffset() >= files.applied().nextOffset()) {
+                files.writes().restore(append, data);
+            }
+        } catch (IllegalArgumentException doesNotFit) {
+            // The entry does not continue the log. The caller's next check reports that.
+        }
+    }
+
+    @Override
+    public void force() throws IOException {
+        log.flush();
     }
 
     private Optional<String> compare(AppendBatches append) {

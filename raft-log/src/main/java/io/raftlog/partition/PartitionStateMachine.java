@@ -3,7 +3,6 @@ package io.raftlog.partition;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.model.PartitionId;
-import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
 import io.raftlog.partition.seed.RaftLogHolds;
@@ -149,6 +148,10 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     /** Requests a purge of the Raft entries for the records below this offset, so that the records can be compacted. */
     void requestPurgeBelow(long offset) {
         obsoleteBelow = offset;
+        RaftGroupHandle open = group;
+        if (open != null) {
+            open.requestPurge();
+        }
     }
 
     /**
@@ -175,7 +178,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public Optional<ReplicaFiles> files() {
-        return Optional.of(new PartitionFiles(log()));
+        return Optional.of(new PartitionFiles(files));
     }
 
     @Override
@@ -213,15 +216,6 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         EntryValidation.validate(entries, preceding, () -> applied().nextOffset());
     }
 
-    /**
-     * A command that advances the log start offset begins a new Raft log file. Such a command makes earlier entries
-     * obsolete, and only closed files can be purged.
-     */
-    @Override
-    public boolean beginsLogFile(ByteBuffer command) {
-        return PartitionLogCommandCodec.decode(command) instanceof AdvanceLogStart;
-    }
-
     @Override
     public void write(EntryPosition position, ByteBuffer command, List<ByteBuffer> data) {
         if (!(PartitionLogCommandCodec.decode(command) instanceof AppendBatches append)) {
@@ -240,9 +234,14 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public long flush(long index) {
-        var onDisk = new AtomicLong();
-        withFiles(current -> onDisk.set(current.writes().flush(index)));
-        return onDisk.get();
+        var written = new AtomicLong();
+        withFiles(current -> written.set(current.writes().flush(index)));
+        return written.get();
+    }
+
+    @Override
+    public void force() {
+        withFiles(current -> current.log().flush());
     }
 
     @Override
@@ -458,7 +457,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     /**
-     * A checkpoint that is not written yet. Writing it checks that the segments are durable, saves the indexes, and
+     * A checkpoint that is not written yet. Writing it forces the active segment, saves the indexes, and
      * then writes the checkpoint file, which relies on both.
      */
     private final class PendingCheckpoint implements Checkpoint {
@@ -485,7 +484,14 @@ final class PartitionStateMachine implements LogBackedStateMachine {
                 throw new IOException("a seed replaced the files after the checkpoint was taken");
             }
             PartitionLog log = current.log();
-            // All applied records must be on disk: Ratis commits an entry locally only after its data was forced.
+            // The journal may have the only durable copy of applied records, and stops protecting them after a
+            // checkpoint.
+            try {
+                log.flush();
+            } catch (IOException e) {
+                // Unlike the checkpoint's own files, a failed fsync must not be retried.
+                throw new IllegalStateException("the records in " + log.directory() + " could not be forced", e);
+            }
             if (log.durableEndOffset() < state.nextOffset()) {
                 throw new IllegalStateException("applied records up to offset " + state.nextOffset()
                         + ", but only those up to " + log.durableEndOffset() + " are on disk");

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes entries from the thread that appends to the Raft log to the log's writer thread. The appending thread holds
- * the Raft log's lock and must not block; the writer thread writes all queued entries with one write and one fsync.
+ * the Raft log's lock and must not block; the writer thread writes all queued entries with one write.
  *
  * <p>The partition log stores no Raft indexes, so it is aligned with the Raft log by offsets alone. An entry that
  * begins below the end of the partition log overwrites the existing tail. That tail is obsolete: either its entries
@@ -99,9 +99,9 @@ final class WriteQueue {
     }
 
     /**
-     * Writes and forces the entries up to {@code index}, inclusive.
+     * Writes the entries, without a force, up to {@code index}, inclusive.
      *
-     * @return the highest index up to which the data of all current Raft entries is durable; -1 if unknown
+     * @return the highest index up to which the data of all current Raft entries is written; -1 if unknown
      */
     long flush(long index) throws IOException {
         var group = new ArrayList<Pending>();
@@ -139,13 +139,12 @@ final class WriteQueue {
         synchronized (this) {
             writingFrom = Long.MAX_VALUE;
         }
-        log.flush();
-        return onDisk();
+        return written();
     }
 
     /**
      * Dequeues the entries up to {@code index}. The same index can be in the queue twice, before and after a
-     * truncation. {@code index} then means the earlier entry, because Ratis flushes before it truncates. So a call that
+     * truncation. {@code index} then means the earlier entry, because the Raft log writes its entries in order. So a call that
      * has dequeued an entry stops at the next truncation in the queue.
      */
     private synchronized List<Pending> takeUpTo(long index) {
@@ -165,10 +164,10 @@ final class WriteQueue {
     }
 
     /**
-     * The last Raft index whose data is on disk. Entries at or beyond a queued truncation do not count, because the
+     * The last Raft index whose data is written. Entries at or beyond a queued truncation do not count, because the
      * Raft log has replaced them.
      */
-    private synchronized long onDisk() {
+    private synchronized long written() {
         long last = taken;
         for (Pending pending : queue) {
             if (pending.command() == null) {
@@ -176,6 +175,16 @@ final class WriteQueue {
             }
         }
         return last;
+    }
+
+    /** Replaces the log's tail by the batches of an entry. Called before the first {@link #write}. */
+    synchronized void restore(AppendBatches command, ByteBuffer data) throws IOException {
+        try {
+            log.truncateTo(command.baseOffset());
+            append(List.of(new Pending(-1, command, List.of(data))));
+        } finally {
+            endOffset = log.endOffset();
+        }
     }
 
     private void replaceFrom(long offset, long end, long index) throws IOException {

@@ -5,11 +5,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A state machine that stores the data of its entries in its own files, so that the data is written to disk only once.
- * The Raft log has only each entry's command.
+ * A state machine that stores the data of its entries in its own files. The Raft log has only each entry's command. The
+ * journal has a copy of small data, until these files are forced.
  *
  * <p>{@link #write} and {@link #truncate} are called in the order of the Raft log and under its lock: they must not
- * block or do I/O. {@link #flush} is called by the group's log thread.
+ * block or do I/O. Calls of {@link #flush} do not overlap each other, but may overlap {@link #force}.
  */
 public interface LogBackedStateMachine extends ReplicatedStateMachine {
     /**
@@ -26,27 +26,21 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
     boolean admits(long term, ByteBuffer command);
 
     /**
-     * Whether the Raft log rolls to a new file before this command. Only whole files are purged, so rolling lets the
-     * earlier entries be purged without waiting for the file to fill. Called for commands without data, under the Raft
-     * log's lock, on every replica.
-     */
-    default boolean beginsLogFile(ByteBuffer command) {
-        return false;
-    }
-
-    /**
      * Called when an entry is appended to this replica's Raft log, before it is committed. Queues the entry's data for
      * the next flush.
      */
     void write(EntryPosition position, ByteBuffer command, List<ByteBuffer> data);
 
     /**
-     * Returns once the data of every entry up to {@code index}, inclusive, is on disk. During a truncation two entries
-     * can have the same index; {@code index} then refers to the entry that was written first, see {@link #truncate}.
+     * Writes the data of every entry up to {@code index}, inclusive, to the files, without a force. During a truncation two
+     * entries can have the same index; {@code index} then refers to the entry that was queued first, see {@link #truncate}.
      *
-     * @return the highest index up to which the data of all current Raft entries is durable; -1 if unknown
+     * @return the highest index up to which {@link #read} finds the data of all current Raft entries; -1 if unknown
      */
     long flush(long index);
+
+    /** Returns once all data that was flushed before the call is durable. */
+    void force();
 
     /**
      * The data of an entry of the Raft log, as it was written. May do I/O.

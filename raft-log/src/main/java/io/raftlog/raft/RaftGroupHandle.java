@@ -51,4 +51,7 @@ public interface RaftGroupHandle {
      * written in the {@linkplain io.raftlog.format.Format formats} of this level.
      */
     int clusterLevel();
+
+    /** Makes the group look at {@link ReplicatedStateMachine#awaitsPurge} soon, even if it applies nothing. */
+    default void requestPurge() {}
 }

@@ -1,5 +1,6 @@
 package io.raftlog.raft;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -33,4 +34,13 @@ public interface ReplicaFiles {
     default Optional<String> problemWith(EntryPosition entry, ByteBuffer command, Depth depth) {
         return Optional.empty();
     }
+
+    /**
+     * Writes the data of an entry that {@link #problemWith} has rejected, and discards the data of all later entries. Does
+     * nothing if the entry does not continue the files.
+     */
+    default void restore(ByteBuffer command, ByteBuffer data) throws IOException {}
+
+    /** Makes all restored data durable. */
+    default void force() throws IOException {}
 }

@@ -14,7 +14,7 @@ import java.util.Optional;
  * replicas diverge silently.
  */
 public interface ReplicatedStateMachine {
-    /** Returns the maximum size of a proposed command. Each group allocates a buffer of this size. */
+    /** Returns the maximum size of a proposed command. */
     default int maxCommandBytes() {
         return RaftGroupHandle.MAX_COMMAND_BYTES;
     }

@@ -141,6 +141,7 @@ class CheckpointCrashProperties {
             if (!data.isEmpty()) {
                 machine.write(new EntryPosition(TERM, index), entry.header(), data);
                 machine.flush(index);
+                machine.force();
             }
             raftLog.put(index, entry);
             nextIndex++;

@@ -7,9 +7,9 @@ import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.LogPolicy;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.RaftLogPolicy;
+import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,18 +30,15 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests purging of the Raft log after checkpoints, on three real replicas. */
 @Slow("writes until Raft logs are purged")
 class PurgedRaftLogTest {
-    private static final int SEGMENT = 16 << 10;
+    private static final int CHECKPOINT_BYTES = 16 << 10;
     private static final int LAG = 64 << 10;
-    /**
-     * The size limit of the Raft log when no member lags. It allows for the open file, a file that waits for its
-     * checkpoint, and a file that was started meanwhile.
-     */
-    private static final int WITHOUT_LAG = 6 * SEGMENT;
+    /** The size limit of the saved Raft log when no member lags. It allows for entries that wait for their checkpoint. */
+    private static final int WITHOUT_LAG = 6 * CHECKPOINT_BYTES;
 
     private static final int HEADER_BYTES_PER_BATCH = 34;
     private static final int MAX_BATCHES_PER_ENTRY = 250;
 
-    private static final RaftLogPolicy POLICY = new RaftLogPolicy(SEGMENT, Duration.ofMillis(200), LAG);
+    private static final RaftLogPolicy POLICY = new RaftLogPolicy(CHECKPOINT_BYTES, Duration.ofMillis(200), LAG);
 
     @TempDir
     Path directory;
@@ -228,9 +225,9 @@ class PurgedRaftLogTest {
     @Test
     void fewEntriesWithMuchDataArePurgedToo() throws Exception {
         PartitionReplica leader = cluster.replica(cluster.awaitLeader());
-        int half = (int) POLICY.segmentDataBytes() / 2;
         for (int i = 0; i < 4; i++) {
-            assertThat(leader.append(Batches.of("x".repeat(half))).get()).isInstanceOf(AppendResult.Appended.class);
+            assertThat(leader.append(Batches.of("x".repeat(512 << 10))).get())
+                    .isInstanceOf(AppendResult.Appended.class);
         }
 
         await().until(() -> IntStream.rangeClosed(1, 3).allMatch(node -> firstReplicatedOffset(node) >= 2));
@@ -328,15 +325,10 @@ class PurgedRaftLogTest {
     }
 
     private long raftLogBytes(int node) {
-        Path current = cluster.raftDirectory(node)
+        return cluster.raftDirectory(node)
                 .resolve(cluster.partition.asUuid().toString())
-                .resolve("current");
-        try (Stream<Path> files = Files.list(current)) {
-            return files.filter(file -> file.getFileName().toString().startsWith("log_"))
-                    .mapToLong(file -> file.toFile().length())
-                    .sum();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+                .resolve(SavedLog.FILE)
+                .toFile()
+                .length();
     }
 }

@@ -34,7 +34,7 @@ class RaftLogMemoryTest {
                         return cluster.replica(leader).firstReplicatedOffset() > 1;
                     });
 
-            // Without the heap budget, the first purge would come only after several Raft log files, each with
+            // Without the heap budget, the first purge would come only after
             // thousands of entries, because the stopped member needs them.
             assertThat(cluster.replica(leader).status().orElseThrow().highWatermark())
                     .isLessThan(5_000);

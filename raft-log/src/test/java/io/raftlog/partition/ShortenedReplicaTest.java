@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.gate.Marks;
+import io.raftlog.raft.gate.StartGate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -120,14 +121,8 @@ class ShortenedReplicaTest {
     }
 
     private static void loseHalf(Path raftDirectory) throws IOException {
-        try (Stream<Path> files = Files.walk(raftDirectory)) {
-            Path newest = files.filter(file -> file.getFileName().toString().startsWith("log_inprogress_"))
-                    .reduce((one, other) -> {
-                        throw new AssertionError("two open segments: " + one + ", " + other);
-                    })
-                    .orElseThrow();
-            byte[] bytes = Files.readAllBytes(newest);
-            Files.write(newest, Arrays.copyOf(bytes, bytes.length / 2));
-        }
+        Path journal = StartGate.journalsIn(raftDirectory).resolve("partitions.0");
+        byte[] bytes = Files.readAllBytes(journal);
+        Files.write(journal, Arrays.copyOf(bytes, bytes.length / 2));
     }
 }

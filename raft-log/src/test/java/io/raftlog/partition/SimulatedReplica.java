@@ -139,7 +139,7 @@ final class SimulatedReplica implements RaftGroupHandle {
      * Cuts off entries whose data did not reach the disk, as the start gate does. Every forced entry must be intact.
      */
     private void cutUnfinished(int forced) {
-        var files = new PartitionFiles(machine.log());
+        var files = new PartitionFiles(machine.openFiles());
         for (int index = machine.restored().map(at -> (int) at.index() + 1).orElse(0);
                 index < durable.size();
                 index++) {
@@ -246,6 +246,7 @@ final class SimulatedReplica implements RaftGroupHandle {
         if (!written.isEmpty()) {
             beingForced = List.copyOf(written);
             machine.flush(durable.size() + written.size() - 1L);
+            machine.force();
             beingForced = List.of();
             durable.addAll(written);
             written.clear();

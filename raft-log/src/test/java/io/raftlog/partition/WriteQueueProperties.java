@@ -170,6 +170,7 @@ class WriteQueueProperties {
             unflushed++;
             if (tasks.isEmpty() || tasks.get(0).entry() == null || i + 1 == amount) {
                 reportedOnDisk = queue.flush(entry.index());
+                log.flush();
                 unflushed = 0;
             }
         }

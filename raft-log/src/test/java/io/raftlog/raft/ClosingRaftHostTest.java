@@ -53,7 +53,8 @@ class ClosingRaftHostTest {
         assertThat(propose(host, alone)).succeedsWithin(DEADLINE);
 
         machine.slow = true;
-        propose(host, alone);
+        assertThat(machine.group.join().propose(ByteBuffer.allocate(1), List.of(ByteBuffer.allocate(1))))
+                .isNotDone();
         machine.flushing.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
         machine.closing = true;
         host.close();
@@ -193,8 +194,19 @@ class ClosingRaftHostTest {
         private final List<String> seen = new CopyOnWriteArrayList<>();
         private final CompletableFuture<Void> flushing = new CompletableFuture<>();
         private final CompletableFuture<Thread> applying = new CompletableFuture<>();
+        private final CompletableFuture<RaftGroupHandle> group = new CompletableFuture<>();
         private volatile boolean slow;
         private volatile boolean closing;
+
+        @Override
+        public int maxDataBytes() {
+            return 1;
+        }
+
+        @Override
+        public void opened(RaftGroupHandle opened) {
+            group.complete(opened);
+        }
 
         @Override
         public long flush(long index) {

@@ -24,6 +24,9 @@ public class PlainLogMachine implements LogBackedStateMachine {
     }
 
     @Override
+    public void force() {}
+
+    @Override
     public List<ByteBuffer> read(EntryPosition position, ByteBuffer command) throws DamagedEntryException {
         return List.of();
     }

@@ -12,9 +12,8 @@ final class Checksums {
 
     private static final int BATCH_MAGIC_AT = 16;
     static final int BATCH_CRC_AT = 17;
-    private static final int RAFT_LOG_HEADER_BYTES = 8;
     private static final int MARK_SLOT_SPACING = 512;
-    private static final int MARK_SLOT_BYTES = 40;
+    private static final int MARK_SLOT_BYTES = 56;
     private static final int VOTE_SLOT_BYTES = 8 << 10;
     /** The position of the length field in a {@code ChecksummedFile}. */
     private static final int FILE_LENGTH_AT = 6;
@@ -40,8 +39,6 @@ final class Checksums {
     static void ofFile(String name, byte[] original, byte[] bytes) {
         if (name.endsWith(".log")) {
             ofBatches(bytes);
-        } else if (name.startsWith("log_")) {
-            ofRaftLog(bytes);
         } else if (name.equals("durable.mark")) {
             ofSlots(bytes, MARK_SLOT_SPACING, MARK_SLOT_BYTES);
         } else if (name.equals("votes.copy")) {
@@ -59,19 +56,6 @@ final class Checksums {
     private static boolean endsWithCrc(byte[] bytes) {
         int end = bytes.length - Integer.BYTES;
         return bytes.length >= FILE_OVERHEAD_BYTES && ByteBuffer.wrap(bytes).getInt(end) == crc(bytes, 0, end);
-    }
-
-    /** Each entry is stored as a varint length, its bytes and a CRC. In these logs the varint has at most two bytes. */
-    private static void ofRaftLog(byte[] bytes) {
-        int at = RAFT_LOG_HEADER_BYTES;
-        while (at + 1 < bytes.length && bytes[at] != 0) {
-            int end =
-                    bytes[at] > 0 ? at + 1 + bytes[at] : at + 2 + ((bytes[at] & 0x7f) | ((bytes[at + 1] & 0x7f) << 7));
-            if (end + Integer.BYTES <= bytes.length) {
-                seal(bytes, at, end);
-            }
-            at = end + Integer.BYTES;
-        }
     }
 
     private static void ofSlots(byte[] bytes, int spacing, int slotBytes) {

@@ -62,7 +62,7 @@ final class FilesTarget implements FuzzTarget {
     private final Map<Path, byte[]> original;
     /**
      * The files, grouped by kind. A kind is a path with its ids and numbers masked, such as
-     * {@code raft/N/current/log_N}.
+     * {@code raft/N/raft.entries}.
      */
     private final NavigableMap<String, List<Path>> kinds = new TreeMap<>();
 

@@ -113,7 +113,7 @@ final class FuzzedNode implements AutoCloseable {
         // Retention and compaction must get to see what inputs have stored.
         settings.put("retention.check.interval.ms", "1000");
         settings.put("compaction.check.interval.ms", "1000");
-        settings.put("raft.log.segment.bytes", "65536");
+        settings.put("checkpoint.interval.bytes", "65536");
         settings.put("segment.bytes", "1048576");
         settings.put("disk.ballast.bytes", "0");
         settings.put("disk.free.min.bytes", "1048576");

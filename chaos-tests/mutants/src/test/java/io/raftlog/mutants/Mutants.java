@@ -62,32 +62,6 @@ final class Mutants {
                     crashes("had been durable up to|acknowledged bytes are missing"),
                     simulation("missing|durable|was forced")),
             new Mutant(
-                    "M3-async",
-                    "Ratis acknowledges entries before their fsync has completed",
-                    List.of(in(RAFT + "host.RaftSettings", "durability")
-                            .calls(RATIS_KEYS + "Log", "setAsyncFlushEnabled")
-                            .becomes(RAFT + "machine.RaftBugs#asyncFlush")),
-                    settings("anEntryCountsOnlyOnceItIsForced", "asynchronous flush")),
-            new Mutant(
-                    "M3-unsafe",
-                    "Ratis acknowledges entries without an fsync",
-                    List.of(in(RAFT + "host.RaftSettings", "durability")
-                            .calls(RATIS_KEYS + "Log", "setUnsafeFlushEnabled")
-                            .becomes(RAFT + "machine.RaftBugs#unsafeFlush")),
-                    settings("anEntryCountsOnlyOnceItIsForced", "unsafe flush")),
-            new Mutant(
-                    "M3-data",
-                    "entries are acknowledged while their data is still being synced",
-                    List.of(in(RAFT + "machine.RatisLogBackedStateMachine", "flush")
-                            .calls(RAFT + "machine.DataFlusher", "run")
-                            .becomes(RAFT + "machine.RaftBugs#begun")),
-                    new Detector(
-                            RAFT_LOG,
-                            RAFT + "EntryDataIsForcedTest",
-                            "anEntryCountsOnlyOnceItsDataIsForced",
-                            PURE,
-                            "applied before their data were forced")),
-            new Mutant(
                     "M4",
                     "records are served before they are committed",
                     List.of(
@@ -400,6 +374,7 @@ final class Mutants {
                     OTHERS,
                     TransactionMutants.ALL,
                     FeedMutants.ALL,
+                    JournalMutants.ALL,
                     KafkaPortMutants.ALL,
                     FollowerReadMutants.ALL,
                     SecurityMutants.ALL)

@@ -1,57 +1,30 @@
 package io.raftlog.demo;
 
-import java.io.ByteArrayOutputStream;
+import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.gate.StartGate;
+import io.raftlog.raft.journal.JournalRecovery;
+import io.raftlog.raft.journal.SavedLog;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.List;
-import java.util.zip.CRC32C;
+import java.util.Map;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.MetadataProto;
-import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
-import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
-import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
-/** Edits the open segment of a Raft log, so that a test can append an entry that no leader would have accepted. */
+/** Edits a Raft log, so that a test can append an entry that no leader would have accepted. */
 record ForgedRaftLog(Path group) {
-    private static final int HEADER_BYTES = 8;
-
-    /** Returns the entries of the segment. A partly written last entry is omitted, because the node may be running. */
-    List<LogEntryProto> entries() throws IOException {
-        return read().entries();
+    /** Returns the last entry. The node may be running. */
+    EntryPosition last() throws IOException {
+        return read().last();
     }
 
-    /** @param written the bytes of the file up to the end of the last complete entry */
-    private record Content(List<LogEntryProto> entries, ByteBuffer written) {}
-
-    private Content read() throws IOException {
-        byte[] bytes = Files.readAllBytes(open());
-        List<LogEntryProto> entries = new ArrayList<>();
-        CodedInputStream in = CodedInputStream.newInstance(bytes);
-        in.skipRawBytes(HEADER_BYTES);
-        int end = HEADER_BYTES;
-        try {
-            while (!in.isAtEnd()) {
-                int length = in.readUInt32();
-                if (length == 0) {
-                    break;
-                }
-                entries.add(LogEntryProto.parseFrom(in.readRawBytes(length)));
-                in.skipRawBytes(Integer.BYTES);
-                end = in.getTotalBytesRead();
-            }
-        } catch (InvalidProtocolBufferException torn) {
-            return new Content(entries, ByteBuffer.wrap(bytes, 0, end));
-        }
-        return new Content(entries, ByteBuffer.wrap(bytes, 0, end));
-    }
-
-    private Path open() throws IOException {
-        try (var files = Files.newDirectoryStream(group.resolve("current"), "log_inprogress_*")) {
-            return files.iterator().next();
-        }
+    private SavedLog read() throws IOException {
+        SavedLog saved = SavedLog.read(new LocalDisk(), group).orElseThrow();
+        var journal = new JournalRecovery(new LocalDisk(), StartGate.journalsIn(group.resolveSibling("")));
+        journal.read(Map.of(saved.id(), saved.sequence()));
+        return journal.recover(saved, () -> group, Long.MAX_VALUE, Long.MAX_VALUE)
+                .log();
     }
 
     /**
@@ -61,39 +34,21 @@ record ForgedRaftLog(Path group) {
      * @return the index of the added entry
      */
     long repeatLastCommand() throws IOException {
-        Content content = read();
-        List<LogEntryProto> entries = content.entries();
-        LogEntryProto last = entries.get(entries.size() - 1);
+        SavedLog log = read();
+        var entries = new ArrayList<>(log.entries());
         LogEntryProto command = entries.stream()
                 .filter(LogEntryProto::hasStateMachineLogEntry)
                 .reduce((earlier, later) -> later)
                 .orElseThrow();
-        long index = last.getIndex() + 1;
-        var forged = new ByteArrayOutputStream();
-        forged.write(content.written().array(), 0, content.written().limit());
-        forged.writeBytes(framed(LogEntryProto.newBuilder(command)
-                .setTerm(last.getTerm())
-                .setIndex(index)
-                .build()));
-        forged.writeBytes(framed(LogEntryProto.newBuilder()
-                .setTerm(last.getTerm())
+        long term = log.last().term();
+        long index = log.endIndex();
+        entries.add(command.toBuilder().setTerm(term).setIndex(index).build());
+        entries.add(LogEntryProto.newBuilder()
+                .setTerm(term)
                 .setIndex(index + 1)
                 .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(index))
-                .build()));
-        Files.write(open(), forged.toByteArray());
+                .build());
+        log.with(log.startIndex(), entries).write(new LocalDisk(), group);
         return index;
-    }
-
-    private static byte[] framed(LogEntryProto message) throws IOException {
-        byte[] entry = message.toByteArray();
-        int lengthBytes = CodedOutputStream.computeUInt32SizeNoTag(entry.length);
-        ByteBuffer framed = ByteBuffer.allocate(lengthBytes + entry.length + Integer.BYTES);
-        CodedOutputStream out = CodedOutputStream.newInstance(framed.array());
-        out.writeUInt32NoTag(entry.length);
-        out.flush();
-        framed.position(lengthBytes).put(entry);
-        CRC32C crc = new CRC32C();
-        crc.update(framed.array(), 0, framed.position());
-        return framed.putInt((int) crc.getValue()).array();
     }
 }

@@ -164,7 +164,7 @@ class PoisonedEntryTest {
 
     private static boolean allEqual(List<ForgedRaftLog> logs) throws IOException {
         for (ForgedRaftLog log : logs) {
-            if (!log.entries().equals(logs.get(0).entries())) {
+            if (!log.last().equals(logs.get(0).last())) {
                 return false;
             }
         }

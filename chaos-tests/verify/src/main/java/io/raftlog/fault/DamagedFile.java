@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills a node and corrupts one of its segment files or Raft log files. Healing restarts the node, which must detect
+ * Kills a node and corrupts one of its segment files, its saved Raft logs or its journal. Healing restarts the node, which must detect
  * the damage and rebuild the replica from the other nodes. A flipped bit may be detected only after the node has
  * started serving, so healing waits until the file has been repaired.
  *
@@ -39,11 +39,8 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
      */
     private static final double DAMAGEABLE_FRACTION = 0.7;
 
-    /**
-     * Ratis preallocates this much of a Raft log file. The fault skips files up to this size, because they may hold
-     * mostly zeros, for example in a new topic.
-     */
-    private static final long PREALLOCATED_BYTES = 4 << 10;
+    /** The fault skips files up to this size, such as those of a new topic. */
+    private static final long MIN_FILE_BYTES = 4 << 10;
 
     private static final String LOG = ".log";
     private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(60);
@@ -85,21 +82,26 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
         }
     }
 
-    /** Returns the partitions' segment files and Raft log files that are large enough to be damaged. */
+    /** Returns the partitions' segment files, saved Raft logs and journal files that are large enough to be damaged. */
     private static List<Path> files(Path data) throws IOException {
         List<String> partitions;
         try (Stream<Path> directories = Files.list(data.resolve("partitions"))) {
             partitions = directories.map(each -> each.getFileName().toString()).toList();
         }
         try (Stream<Path> all = Files.walk(data)) {
-            return all.filter(file -> file.getFileName().toString().endsWith(LOG)
-                            || file.getFileName().toString().startsWith("log_"))
-                    .filter(file -> partitions.stream().anyMatch(file.toString()::contains))
+            return all.filter(file -> isOfPartitions(file, partitions))
                     .filter(Files::isRegularFile)
-                    .filter(file -> file.toFile().length() > PREALLOCATED_BYTES)
+                    .filter(file -> file.toFile().length() > MIN_FILE_BYTES)
                     .sorted()
                     .toList();
         }
+    }
+
+    private static boolean isOfPartitions(Path file, List<String> partitions) {
+        String name = file.getFileName().toString();
+        return name.startsWith("partitions.")
+                || ((name.endsWith(LOG) || name.equals("raft.entries"))
+                        && partitions.stream().anyMatch(file.toString()::contains));
     }
 
     @Override

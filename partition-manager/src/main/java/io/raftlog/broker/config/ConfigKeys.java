@@ -48,7 +48,7 @@ public final class ConfigKeys {
     static final String TRANSACTIONAL_ID_EXPIRATION_MS = "transactional.id.expiration.ms";
     static final String TRANSACTIONAL_IDS_MAX_BYTES = "transactional.ids.max.bytes";
     static final String TRANSACTION_MAX_TIMEOUT_MS = "transaction.max.timeout.ms";
-    static final String RAFT_LOG_SEGMENT_BYTES = "raft.log.segment.bytes";
+    static final String CHECKPOINT_INTERVAL_BYTES = "checkpoint.interval.bytes";
     static final String RAFT_LOG_LAG_BYTES = "raft.log.lag.bytes";
     static final String CHECKPOINT_INTERVAL_MS = "checkpoint.interval.ms";
     static final String DISK_FREE_MIN_BYTES = "disk.free.min.bytes";
@@ -264,15 +264,13 @@ public final class ConfigKeys {
                     LOW,
                     "Size at which a partition's log starts a new segment file, if its topic has no segment.bytes.")
             .defineInternal(
-                    RAFT_LOG_SEGMENT_BYTES,
+                    CHECKPOINT_INTERVAL_BYTES,
                     INT,
                     MIB,
                     between(4 * KIB, 64 * MIB),
                     LOW,
-                    "Size at which a partition's Raft log starts a new segment file. An entry in it is only a header"
-                            + " of some hundred bytes for each group of batches; a segment also ends after 64 times"
-                            + " as many bytes of batches. Then a checkpoint is taken, and segments below it are"
-                            + " deleted.")
+                    "Bytes of applied commands after which a Raft group takes a checkpoint and purges its Raft log. A partition's command is only a header of some hundred bytes."
+                            + " The journal's files are 256 times as large.")
             .define(
                     RAFT_LOG_LAG_BYTES,
                     LONG,

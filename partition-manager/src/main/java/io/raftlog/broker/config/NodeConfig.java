@@ -269,7 +269,7 @@ public record NodeConfig(
                             number(ConfigKeys.SEGMENT_BYTES),
                             number(ConfigKeys.MAX_REPLICAS),
                             new RaftLogPolicy(
-                                    number(ConfigKeys.RAFT_LOG_SEGMENT_BYTES),
+                                    number(ConfigKeys.CHECKPOINT_INTERVAL_BYTES),
                                     millis(ConfigKeys.CHECKPOINT_INTERVAL_MS),
                                     longNumber(ConfigKeys.RAFT_LOG_LAG_BYTES))),
                     new Disk(longNumber(ConfigKeys.DISK_FREE_MIN_BYTES), longNumber(ConfigKeys.DISK_BALLAST_BYTES)),

@@ -71,22 +71,22 @@ class DataDirectoryTest {
     void aDirectoryOfANewerFormatIsRefused() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=5", "format=6"));
+        Files.writeString(identity, Files.readString(identity).replace("format=6", "format=7"));
 
         assertThat(refusal(Map.of()).message())
                 .contains(identity.toString())
-                .contains("format 6")
-                .contains("understands 5");
+                .contains("format 7")
+                .contains("understands 6");
     }
 
     @Test
     void aDirectoryOfAnEarlierFormatIsRefusedAndLeftUnchanged() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=5", "format=4"));
+        Files.writeString(identity, Files.readString(identity).replace("format=6", "format=5"));
 
-        assertThat(refusal(Map.of()).toString()).contains("format 4", "raftlog backup", "raftlog restore");
-        assertThat(identity).content().contains("format=4");
+        assertThat(refusal(Map.of()).toString()).contains("format 5", "raftlog backup", "raftlog restore");
+        assertThat(identity).content().contains("format=5");
     }
 
     @Test
@@ -94,7 +94,7 @@ class DataDirectoryTest {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
 
-        Files.writeString(identity, "format=5\n");
+        Files.writeString(identity, "format=6\n");
         assertThat(refusal(Map.of()).message()).contains("damaged");
 
         Files.delete(identity);

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +32,6 @@ public final class GroupCheckpoints {
 
     private final ReplicatedStateMachine machine;
     private final RatisGroup group;
-    private final RaftLogFiles files;
     private final RaftLogPolicy policy;
     private final RaftLogMemory memory;
     private final RaftLogPurge purge;
@@ -39,8 +39,14 @@ public final class GroupCheckpoints {
     private final AtomicLong bytesSinceCheckpoint = new AtomicLong();
 
     private final AtomicLong entriesSinceCheckpoint = new AtomicLong();
-    /** The index of the first entry in the Raft log. */
-    private volatile long firstIndex;
+    /**
+     * The last applied entry that is worth a checkpoint. An election in an idle group adds only an entry without a command,
+     * which is cheaper to apply again.
+     */
+    private volatile long wantedIndex = RaftLog.INVALID_LOG_INDEX;
+
+    /** The entries that {@link #memory} counts for this group; empty while it does not count the group. Guarded by this. */
+    private OptionalLong counted = OptionalLong.empty();
 
     private volatile TermIndex last = TermIndex.INITIAL_VALUE;
     private long lastAttemptNanos;
@@ -54,42 +60,25 @@ public final class GroupCheckpoints {
     /** Guarded by {@code this}. */
     private boolean closed;
 
-    GroupCheckpoints(
-            ReplicatedStateMachine machine,
-            RatisGroup group,
-            RaftLogFiles files,
-            RaftLogPolicy policy,
-            RaftLogMemory memory) {
+    GroupCheckpoints(ReplicatedStateMachine machine, RatisGroup group, RaftLogPolicy policy, RaftLogMemory memory) {
         this.machine = machine;
         this.group = group;
-        this.files = files;
         this.policy = policy;
         this.memory = memory;
-        this.purge = new RaftLogPurge(machine, group, files, policy);
+        this.purge = new RaftLogPurge(machine, group, policy);
     }
 
     /**
-     * Initializes from the state machine's restored state. Throws if there is a gap between that state and the Raft
-     * log, because Ratis would wait forever for the missing entries.
+     * Initializes from the state machine's restored state.
      *
      * @param nowNanos start of the first interval
      */
-    public TermIndex begin(long nowNanos) throws IOException {
-        TermIndex restored = machine.restored()
+    public TermIndex begin(long nowNanos) {
+        last = machine.restored()
                 .map(position -> TermIndex.valueOf(position.term(), position.index()))
                 .orElse(TermIndex.INITIAL_VALUE);
-        OptionalLong first = files.firstIndex();
-        if (first.isPresent() && first.getAsLong() > restored.getIndex() + 1) {
-            throw new IOException("the Raft log of group " + group.id() + " begins with entry " + first.getAsLong()
-                    + (restored.getIndex() < 0
-                            ? ", but there is no checkpoint of the earlier entries"
-                            : ", but the checkpoint ends with entry " + restored.getIndex()
-                                    + ": the entries in between are missing"));
-        }
-        last = restored;
-        firstIndex = first.orElse(restored.getIndex() + 1);
         lastAttemptNanos = nowNanos;
-        return restored;
+        return last;
     }
 
     /** Resets the last checkpoint to the last entry of the seed that was just installed. */
@@ -98,7 +87,6 @@ public final class GroupCheckpoints {
         bytesSinceCheckpoint.set(0);
         entriesSinceCheckpoint.set(0);
         last = TermIndex.valueOf(position.term(), position.index());
-        firstIndex = position.index() + 1;
         notified = false;
         return last;
     }
@@ -109,41 +97,70 @@ public final class GroupCheckpoints {
     }
 
     /** Called by the apply thread after each command. */
-    public void applied(int commandBytes) {
+    public void applied(long index, int commandBytes) {
         bytesSinceCheckpoint.addAndGet(commandBytes);
         entriesSinceCheckpoint.incrementAndGet();
+        wantedIndex = index;
     }
 
-    /** Takes a checkpoint and purges the Raft log, if due. */
-    public void check(long nowNanos) {
-        if (!group.isRunning()) {
-            return;
+    /** Called by the apply thread after each entry without a command. */
+    public void passed(long index) {
+        if (entriesSinceCheckpoint.incrementAndGet() >= RaftLogMemory.MIN_CHECKPOINT_ENTRIES) {
+            wantedIndex = index;
         }
-        // The memory limits apply only to partitions. There is only one metadata group, and its checkpoints are too
-        // large to take more often.
-        boolean bounded = machine instanceof LogBackedStateMachine;
-        if (bounded) {
-            memory.count(last.getIndex() + 1 - firstIndex + entriesSinceCheckpoint.get());
+    }
+
+    /** Takes a checkpoint and purges the Raft log, if due. Returns whether either is still to be done. */
+    public boolean check(long nowNanos) {
+        if (!group.isRunning()) {
+            return true;
         }
         try {
             if (!notified) {
                 purge.notifyStateMachine();
                 notified = true;
             }
-            if (bytesSinceCheckpoint.get() >= policy.segmentBytes()
-                    || (bounded && entriesSinceCheckpoint.get() >= memory.maxEntriesPerFile())
+            if (bytesSinceCheckpoint.get() >= policy.checkpointBytes()
+                    || (isBounded() && entriesSinceCheckpoint.get() >= memory.checkpointEntries())
                     || nowNanos - lastAttemptNanos >= delayNanos()) {
                 lastAttemptNanos = nowNanos;
-                take();
-                long lagBytes = bounded ? Math.min(policy.lagBytes(), memory.maxLagBytes()) : policy.lagBytes();
-                boolean purged = purge.purgeUpTo(last.getIndex(), lagBytes, nowNanos);
-                if (purged) {
-                    firstIndex = files.firstIndex().orElse(firstIndex);
+                if (hasWork()) {
+                    take();
                 }
+                boolean purged = purge.purgeUpTo(last.getIndex(), lagBytes(), nowNanos);
                 retryNanos = purged || !machine.awaitsPurge() ? 0 : 2 * delayNanos();
             }
         } catch (IOException | UncheckedIOException e) {
             LOG.warn("failed to checkpoint group {}; the last checkpoint ends with entry {}", group.id(), last, e);
+        }
+        if (isBounded()) {
+            count(OptionalLong.of(group.logEntries()));
+        }
+        return hasWork();
+    }
+
+    private boolean hasWork() {
+        return wantedIndex > last.getIndex() || machine.awaitsPurge();
+    }
+
+    /**
+     * Whether the memory limits apply. They do only to partitions: there is only one metadata group, and its checkpoints are
+     * too large to take more often.
+     */
+    private boolean isBounded() {
+        return machine instanceof LogBackedStateMachine;
+    }
+
+    private long lagBytes() {
+        long allowed = Math.max(policy.lagBytes(), policy.checkpointBytes());
+        return isBounded() ? Math.min(allowed, memory.maxLagBytes()) : allowed;
+    }
+
+    private synchronized void count(OptionalLong entries) {
+        if (!closed) {
+            counted.ifPresent(before -> memory.count(-1, -before));
+            entries.ifPresent(now -> memory.count(1, now));
+            counted = entries;
         }
     }
 
@@ -181,6 +198,7 @@ public final class GroupCheckpoints {
         } catch (IOException | UncheckedIOException e) {
             LOG.warn("failed to checkpoint group {} while closing it", group.id(), e);
         }
+        count(OptionalLong.empty());
         closed = true;
     }
 }

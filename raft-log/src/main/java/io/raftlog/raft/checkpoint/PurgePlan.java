@@ -1,47 +1,30 @@
 package io.raftlog.raft.checkpoint;
 
-import java.util.List;
-import java.util.OptionalLong;
+import java.util.function.LongUnaryOperator;
 
-/** Decides which closed files of a Raft log can be purged. */
+/** Decides which entries of a Raft log can be purged. */
 final class PurgePlan {
-    /**
-     * A closed file.
-     *
-     * @param last the index of the file's last entry
-     */
-    record Segment(long first, long last, long bytes) {}
-
-    /**
-     * The maximum number of files retained for lagging members. The byte limit alone is not enough, because files can
-     * be tiny: each advance of the log start offset starts a new file.
-     */
-    static final int MAX_LAG_FILES = 1_024;
-
     private PurgePlan() {}
 
     /**
-     * @param closed the closed files, oldest first
+     * Returns the first index to keep. The last entry is always kept, because elections compare its term and index.
+     *
+     * @param start the index of the log's first entry
+     * @param end the index after its last entry
+     * @param bytes the size of each entry, by index
      * @param checkpoint the last entry included in the durable checkpoint; later entries are never purged
-     * @param neededFrom the first entry that may still be needed, either to send it to a member or for Raft's
-     *     consistency check. Entries from this index on are retained up to a total size of {@code lagBytes}, in at most
-     *     {@link #MAX_LAG_FILES} files
-     * @param lagBytes the maximum number of bytes retained for lagging members
-     * @return last entry to purge, inclusive; empty if there is none
+     * @param neededFrom the first entry that a member may still need, either to receive it or for Raft's consistency check
+     * @param lagBytes the size of the log above which needed entries are purged too
      */
-    static OptionalLong upTo(List<Segment> closed, long checkpoint, long neededFrom, long lagBytes) {
-        long kept = closed.stream().mapToLong(Segment::bytes).sum();
-        int files = closed.size();
-        OptionalLong upTo = OptionalLong.empty();
-        for (Segment segment : closed) {
-            boolean needed = segment.last() >= neededFrom && kept <= lagBytes && files <= MAX_LAG_FILES;
-            if (segment.last() > checkpoint || needed) {
+    static long keepFrom(
+            long start, long end, LongUnaryOperator bytes, long checkpoint, long neededFrom, long lagBytes) {
+        long needed = end;
+        for (long kept = 0; needed > Math.max(start, neededFrom); needed--) {
+            kept += bytes.applyAsLong(needed - 1);
+            if (kept > lagBytes) {
                 break;
             }
-            upTo = OptionalLong.of(segment.last());
-            kept -= segment.bytes();
-            files--;
         }
-        return upTo;
+        return Math.max(start, Math.min(needed, Math.min(checkpoint + 1, end - 1)));
     }
 }

@@ -34,7 +34,7 @@ final class RaftLogCommands implements Iterator<ByteBuffer> {
     @Override
     public boolean hasNext() {
         while (next == null) {
-            LogEntryProto entry = entry(nextIndex);
+            LogEntryProto entry = entry(log, nextIndex);
             if (entry == null) {
                 return false;
             }
@@ -46,7 +46,7 @@ final class RaftLogCommands implements Iterator<ByteBuffer> {
         return true;
     }
 
-    private @Nullable LogEntryProto entry(long index) {
+    static @Nullable LogEntryProto entry(RaftLog log, long index) {
         try {
             return log.get(index);
         } catch (RaftLogIOException e) {

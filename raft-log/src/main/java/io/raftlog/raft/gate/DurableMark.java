@@ -7,6 +7,7 @@ import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.log.disk.SmallFile;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.gate.DurableMarkContent.At;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -14,17 +15,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /**
- * A file that names an entry which is committed and on this replica's disk. After a restart, the Raft log must reach at
- * least that entry. A replica commits only entries that it has flushed, and never truncates them, so the mark only
- * increases. A stale mark is therefore still valid, and writes need no fsync. The mark is forced only so that a power
+ * A file that names an entry which is committed and on this replica's disk, and the last journal record that was forced.
+ * After a restart, the Raft log must reach at least both. A committed entry is never truncated, and a truncation is a
+ * later record, so the mark only increases. A stale mark is therefore still valid, and writes need no fsync. The mark is forced only so that a power
  * failure leaves a recent value.
  *
  * <p>Two slots, 512 bytes apart, are written in turn, so that a torn write leaves the previous value:
  *
  * <pre>
- *   magic 8 | format version 4 | sequence 8 | term 8 | index 8 | CRC-32C of all before 4
+ *   magic 8 | format version 4 | sequence 8 | term 8 | index 8 | log id 8 | record 8
+ *   | CRC-32C of all before 4
  * </pre>
  *
  * <p>Thread-safe. Writes do not wait for a force in progress.
@@ -35,8 +39,10 @@ public final class DurableMark implements AutoCloseable {
     private static final byte[] MAGIC = "RLogMark".getBytes(US_ASCII);
     private static final int VERSION = 1;
     private static final int SLOT_SPACING = 512;
-    private static final int CRC_AT = 8 + Integer.BYTES + 3 * Long.BYTES;
+    private static final int CRC_AT = 8 + Integer.BYTES + 5 * Long.BYTES;
     private static final int SLOT_BYTES = CRC_AT + Integer.BYTES;
+
+    private static final Slot NO_SLOT = new Slot(-1, new At(EntryPosition.NONE));
 
     private final Disk disk;
     private final Path path;
@@ -45,23 +51,24 @@ public final class DurableMark implements AutoCloseable {
     /** Replaced only while holding both {@link #forceLock} and {@code this}. */
     private DiskFile file;
 
-    private volatile EntryPosition latest;
+    private final AtomicReference<At> latest;
+    private volatile Consumer<DurableMark> onAdvance = mark -> {};
     /** The last value written to the file. Guarded by {@code this}, as are {@link #sequence} and {@link #closed}. */
-    private EntryPosition written;
+    private At written;
 
     private long sequence;
     private boolean closed;
     /** The sequence number of the last write that is known to be durable. Guarded by {@link #forceLock}. */
     private long forcedThrough;
 
-    private record Slot(long sequence, EntryPosition entry) {}
+    private record Slot(long sequence, At content) {}
 
     private DurableMark(Disk disk, Path path, DiskFile file, Slot newest) {
         this.disk = disk;
         this.path = path;
         this.file = file;
-        this.latest = newest.entry();
-        this.written = newest.entry();
+        this.latest = new AtomicReference<>(newest.content());
+        this.written = newest.content();
         this.sequence = newest.sequence();
         this.forcedThrough = newest.sequence();
     }
@@ -73,9 +80,7 @@ public final class DurableMark implements AutoCloseable {
             return new DurableMarkContent.Absent();
         }
         Slot newest = newest(path, ByteBuffer.wrap(readSlots(path)));
-        return newest.sequence() < 0
-                ? new DurableMarkContent.Unreadable(path + " is damaged")
-                : new DurableMarkContent.At(newest.entry());
+        return newest.sequence() < 0 ? new DurableMarkContent.Unreadable(path + " is damaged") : newest.content();
     }
 
     /**
@@ -85,10 +90,10 @@ public final class DurableMark implements AutoCloseable {
     static DurableMark open(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(FILE);
         boolean present = Files.exists(path);
-        Slot newest = present ? newest(path, ByteBuffer.wrap(readSlots(path))) : new Slot(-1, EntryPosition.NONE);
+        Slot newest = present ? newest(path, ByteBuffer.wrap(readSlots(path))) : NO_SLOT;
         var mark = new DurableMark(disk, path, present ? disk.open(path) : disk.create(path), newest);
         if (newest.sequence() < 0) {
-            mark.writeSlot(EntryPosition.NONE);
+            mark.writeSlot(NO_SLOT.content());
             mark.force();
             disk.syncDirectory(directory);
         }
@@ -103,7 +108,7 @@ public final class DurableMark implements AutoCloseable {
     }
 
     private static Slot newest(Path path, ByteBuffer bytes) throws NewerFormatException {
-        Slot newest = new Slot(-1, EntryPosition.NONE);
+        Slot newest = NO_SLOT;
         for (int at = 0; at <= SLOT_SPACING && at + SLOT_BYTES <= bytes.limit(); at += SLOT_SPACING) {
             ByteBuffer slot = bytes.slice(at, SLOT_BYTES);
             boolean valid = slot.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))
@@ -112,25 +117,42 @@ public final class DurableMark implements AutoCloseable {
                 throw new NewerFormatException(path, slot.getInt(8), VERSION);
             }
             if (valid && slot.getLong(12) > newest.sequence()) {
-                newest = new Slot(slot.getLong(12), new EntryPosition(slot.getLong(20), slot.getLong(28)));
+                newest = new Slot(
+                        slot.getLong(12),
+                        new At(
+                                new EntryPosition(slot.getLong(20), slot.getLong(28)),
+                                slot.getLong(36),
+                                slot.getLong(44)));
             }
         }
         return newest;
     }
 
-    /** Raises the mark to an applied entry, in memory only. Called by the group's apply thread. */
+    /** @param listener called whenever the mark has a new value to write */
+    void onAdvance(Consumer<DurableMark> listener) {
+        onAdvance = listener;
+    }
+
+    /** Raises the mark to an applied entry, in memory only. */
     public void advance(EntryPosition applied) {
-        if (applied.index() > latest.index()) {
-            latest = applied;
-        }
+        latest.updateAndGet(
+                at -> applied.index() > at.entry().index() ? new At(applied, at.logId(), at.sequence()) : at);
+        onAdvance.accept(this);
+    }
+
+    /** Raises the mark to a journal record up to which all appends are durable, in memory only. */
+    public void flushed(long logId, long record) {
+        latest.updateAndGet(
+                at -> logId != at.logId() || record > at.sequence() ? new At(at.entry(), logId, record) : at);
+        onAdvance.accept(this);
     }
 
     /**
-     * Writes the latest value passed to {@link #advance}, without forcing it. The value survives a process crash, but
+     * Writes the latest value, without forcing it. The value survives a process crash, but
      * not necessarily a power failure.
      */
     synchronized void write() throws IOException {
-        EntryPosition current = latest;
+        At current = Objects.requireNonNull(latest.get());
         if (!closed && !current.equals(written)) {
             writeSlot(current);
         }
@@ -167,28 +189,26 @@ public final class DurableMark implements AutoCloseable {
                 file.close();
                 advance(checkpoint);
                 file = Files.exists(path) ? disk.open(path) : disk.create(path);
-                writeSlot(latest);
+                writeSlot(Objects.requireNonNull(latest.get()));
             }
             force();
             disk.syncDirectory(Objects.requireNonNull(path.getParent()));
         }
     }
 
-    private void writeSlot(EntryPosition entry) throws IOException {
+    private void writeSlot(At content) throws IOException {
         sequence++;
         var slot = ByteBuffer.allocate(SLOT_BYTES)
                 .put(MAGIC)
                 .putInt(VERSION)
                 .putLong(sequence)
-                .putLong(entry.term())
-                .putLong(entry.index());
+                .putLong(content.entry().term())
+                .putLong(content.entry().index())
+                .putLong(content.logId())
+                .putLong(content.sequence());
         slot.putInt(SmallFile.crcOf(slot, CRC_AT)).flip();
         file.write(List.of(slot), (sequence & 1) * SLOT_SPACING);
-        written = entry;
-    }
-
-    synchronized boolean closed() {
-        return closed;
+        written = content;
     }
 
     /** Writes and forces the latest value, and closes the file. Idempotent. */

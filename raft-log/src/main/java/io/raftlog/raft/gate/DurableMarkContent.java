@@ -10,6 +10,14 @@ sealed interface DurableMarkContent {
     /** The mark exists, but cannot be read. */
     record Unreadable(String why) implements DurableMarkContent {}
 
-    /** @param entry an entry that is committed and on this replica's disk */
-    record At(EntryPosition entry) implements DurableMarkContent {}
+    /**
+     * @param entry an entry that is committed and on this replica's disk
+     * @param logId the Raft log that {@code sequence} belongs to
+     * @param sequence a journal record up to which all are on this replica's disk; 0 if none is known
+     */
+    record At(EntryPosition entry, long logId, long sequence) implements DurableMarkContent {
+        At(EntryPosition entry) {
+            this(entry, 0, 0);
+        }
+    }
 }

@@ -2,6 +2,7 @@ package io.raftlog.raft.gate;
 
 import io.raftlog.common.DaemonThreads;
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -19,7 +20,8 @@ final class DurableMarkWriter implements AutoCloseable {
     private static final long WRITE_INTERVAL_MS = 50;
     private static final long FORCE_INTERVAL_MS = 2_000;
 
-    private final Set<DurableMark> marks = ConcurrentHashMap.newKeySet();
+    private final Set<DurableMark> unwritten = ConcurrentHashMap.newKeySet();
+    private final Set<DurableMark> unforced = ConcurrentHashMap.newKeySet();
     private final Consumer<IOException> failed;
     private final ScheduledExecutorService writing =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("durable-marks"));
@@ -30,17 +32,24 @@ final class DurableMarkWriter implements AutoCloseable {
     DurableMarkWriter(Consumer<IOException> failed) {
         this.failed = failed;
         writing.scheduleWithFixedDelay(
-                () -> forEach(DurableMark::write), WRITE_INTERVAL_MS, WRITE_INTERVAL_MS, TimeUnit.MILLISECONDS);
+                () -> drain(unwritten, this::write), WRITE_INTERVAL_MS, WRITE_INTERVAL_MS, TimeUnit.MILLISECONDS);
         forcing.scheduleWithFixedDelay(
-                () -> forEach(DurableMark::force), FORCE_INTERVAL_MS, FORCE_INTERVAL_MS, TimeUnit.MILLISECONDS);
+                () -> drain(unforced, DurableMark::force), FORCE_INTERVAL_MS, FORCE_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
 
     private interface Work {
         void on(DurableMark mark) throws IOException;
     }
 
-    private void forEach(Work work) {
-        for (DurableMark mark : marks) {
+    private void write(DurableMark mark) throws IOException {
+        mark.write();
+        unforced.add(mark);
+    }
+
+    private void drain(Set<DurableMark> marks, Work work) {
+        for (DurableMark mark : List.copyOf(marks)) {
+            // The mark is removed first, so that a concurrent change is not lost.
+            marks.remove(mark);
             try {
                 work.on(mark);
             } catch (IOException e) {
@@ -49,10 +58,9 @@ final class DurableMarkWriter implements AutoCloseable {
         }
     }
 
-    /** Registers a mark to be written periodically until it is closed. */
+    /** Registers a mark to be written whenever it has advanced, until it is closed. */
     void register(DurableMark mark) {
-        marks.removeIf(DurableMark::closed);
-        marks.add(mark);
+        mark.onAdvance(unwritten::add);
     }
 
     /** Stops the background threads. The marks are closed by their groups. */

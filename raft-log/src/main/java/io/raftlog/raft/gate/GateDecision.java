@@ -3,13 +3,9 @@ package io.raftlog.raft.gate;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
-import io.raftlog.raft.gate.RepairStep.Delete;
-import io.raftlog.raft.gate.RepairStep.Rename;
-import io.raftlog.raft.gate.RepairStep.Truncate;
+import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.workaround.StoredMembers;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -51,10 +47,12 @@ final class GateDecision {
     private Optional<String> quarantineReason() {
         return scan.blank()
                 ? lostEverything().or(votes::problem)
-                : votes.problem()
+                : unreadableLog()
+                        .or(votes::problem)
                         .or(this::lostVotes)
                         .or(this::lostBeginning)
                         .or(this::lostEntries)
+                        .or(this::lostRecords)
                         .or(this::lostHistory)
                         .or(this::ambiguousDamage)
                         .or(this::changedVotes)
@@ -90,6 +88,12 @@ final class GateDecision {
                 : Optional.of("there is no Raft log in " + scan.directory() + ", but a checkpoint of " + base);
     }
 
+    private Optional<String> unreadableLog() {
+        return scan.saved().isPresent()
+                ? Optional.empty()
+                : scan.damage().or(() -> Optional.of(scan.directory().resolve(SavedLog.FILE) + " is missing"));
+    }
+
     private Optional<String> lostHistory() {
         return lowerBounds.history() == ReplicaHistory.HELD_ENTRIES
                         && scan.last().isNone()
@@ -105,18 +109,19 @@ final class GateDecision {
         }
         if (scan.votes().absent()) {
             return Optional.of(
-                    "raft-meta is missing in " + scan.directory() + ", so this replica has forgotten its votes");
+                    "raft-meta is missing in " + scan.current() + ", so this replica has forgotten its votes");
         }
         return scan.votes().term() < lastTerm()
-                ? Optional.of("raft-meta in " + scan.directory() + " has term "
+                ? Optional.of("raft-meta in " + scan.current() + " has term "
                         + scan.votes().term() + ", but there are entries of term " + lastTerm())
                 : Optional.empty();
     }
 
     private Optional<String> lostBeginning() {
-        return scan.first() <= base.index() + 1
+        return scan.log().startIndex() <= base.index() + 1
                 ? Optional.empty()
-                : Optional.of("the Raft log in " + scan.directory() + " begins with entry " + scan.first() + ", and "
+                : Optional.of("the Raft log in " + scan.directory() + " begins with entry "
+                        + scan.log().startIndex() + ", and "
                         + (base.isNone() ? "there is no checkpoint" : "the checkpoint ends with " + base));
     }
 
@@ -126,17 +131,29 @@ final class GateDecision {
         for (Claim claim : claims()) {
             if (claim.entry().index() > end.index()) {
                 return Optional.of("the Raft log in " + scan.directory() + " ends with " + end + " ("
-                        + scan.damage().map(LogDamage::toString).orElse("no damage seen") + "), but " + claim.by()
+                        + scan.damage().orElse("no damage seen") + "), but " + claim.by()
                         + " records " + claim.entry());
             }
-            if (scan.contradicts(claim.entry())) {
+            if (scan.log().contradicts(claim.entry())) {
                 return Optional.of("the Raft log in " + scan.directory() + " has an entry that conflicts with "
                         + claim.entry() + ", which " + claim.by() + " records");
             }
         }
-        return !superseded() && scan.contradicts(base)
+        return !superseded() && scan.log().contradicts(base)
                 ? Optional.of("the Raft log in " + scan.directory() + " has an entry that conflicts with " + base
                         + ", with which the checkpoint ends")
+                : Optional.empty();
+    }
+
+    /** Checks that the journal had every record that is known to have been forced, whether committed or not. */
+    private Optional<String> lostRecords() {
+        return lowerBounds.mark() instanceof DurableMarkContent.At mark
+                        && mark.logId() == scan.log().id()
+                        && mark.sequence() > scan.replayed()
+                        && !superseded()
+                ? Optional.of("the Raft log in " + scan.directory() + " ends with journal record " + scan.replayed()
+                        + " (" + scan.damage().orElse("no damage seen") + "), but the durable mark has record "
+                        + mark.sequence())
                 : Optional.empty();
     }
 
@@ -157,8 +174,8 @@ final class GateDecision {
         if (scan.damage().isEmpty() || superseded()) {
             return Optional.empty();
         }
-        LogDamage damage = scan.damage().get();
-        if (scan.end() < base.index()) {
+        String damage = scan.damage().get();
+        if (endsBeforeCheckpoint()) {
             return Optional.of(
                     "in " + scan.directory() + ", " + damage + "; the damage lies before the end of the checkpoint");
         }
@@ -177,7 +194,7 @@ final class GateDecision {
                 .cleanShutdown()
                 .filter(state -> !votes.restoresFile()
                         && state.votesCrc() != scan.votes().crc())
-                .map(state -> "raft-meta or raft-meta.conf in " + scan.directory() + " has changed since the node was"
+                .map(state -> "raft-meta or raft-meta.conf in " + scan.current() + " has changed since the node was"
                         + " stopped");
     }
 
@@ -190,68 +207,34 @@ final class GateDecision {
         return scan.votes()
                 .members()
                 .filter(members -> !superseded())
-                .flatMap(members -> StoredMembers.conflict(members, scan.configurations()))
-                .map(conflict -> "raft-meta.conf in " + scan.directory() + " " + conflict);
+                .flatMap(members -> StoredMembers.conflict(members, scan.log().entries()))
+                .map(conflict -> "raft-meta.conf in " + scan.current() + " " + conflict);
+    }
+
+    private boolean endsBeforeCheckpoint() {
+        return scan.log().endIndex() <= base.index();
     }
 
     private GateVerdict repair() {
-        var steps = new ArrayList<>(votes.steps());
-        var descriptions = new ArrayList<>(votes.what());
-        boolean endsBefore = scan.damage().isEmpty() && scan.end() < base.index();
-        if (!scan.segments().isEmpty() && (endsBefore || superseded())) {
-            discardLog(steps, descriptions);
+        var repairs = new ArrayList<>(votes.what());
+        SavedLog log = scan.log();
+        if (endsBeforeCheckpoint() || superseded()) {
+            // Nothing can be appended to such a log, and none of its entries are needed.
+            log = log.with(base.index() + 1, List.of());
+            if (!scan.last().isNone()) {
+                repairs.add("the Raft log ends with " + scan.last() + ", the checkpoint with " + base
+                        + ": its entries are deleted, and the log continues after the checkpoint");
+            }
         } else {
-            repairEntries(steps, descriptions);
+            scan.damage()
+                    .ifPresent(damage -> repairs.add(
+                            "truncated after " + scan.last() + ", where a crash left a torn write: " + damage));
         }
-        return steps.isEmpty() ? new Open() : new OpenAfterRepair(steps, String.join("; ", descriptions));
-    }
-
-    /** Deletes a log that ends before the checkpoint: Ratis cannot append to it, and none of its entries are needed. */
-    private void discardLog(List<RepairStep> steps, List<String> descriptions) {
-        scan.purged().forEach(file -> steps.add(new Delete(file)));
-        scan.segments().forEach(segment -> steps.add(new Delete(segment.file())));
-        scan.beyond().forEach(file -> steps.add(new Delete(file)));
-        descriptions.add("the Raft log ends with " + scan.last() + ", the checkpoint with " + base
-                + ": its entries are deleted, and the log continues after the checkpoint");
-    }
-
-    private void repairEntries(List<RepairStep> steps, List<String> descriptions) {
-        for (Path leftover : scan.purged()) {
-            steps.add(new Delete(leftover));
-            descriptions.add(leftover.getFileName() + " is deleted: a crash interrupted its purge");
+        var steps = new ArrayList<RepairStep>();
+        if (!scan.saved().equals(Optional.of(log))) {
+            steps.add(new RepairStep.Save(scan.directory(), log));
         }
-        for (SegmentScan segment : scan.misnamed()) {
-            Path closed = closedFile(segment);
-            steps.add(new Rename(segment.file(), closed));
-            descriptions.add(segment.file() + " is closed, as " + closed.getFileName());
-        }
-        scan.damage().ifPresent(damage -> {
-            cut(scan.segments().get(scan.segments().size() - 1), steps);
-            descriptions.add("truncated after " + scan.last() + ", where a crash left a torn write: " + damage);
-        });
-    }
-
-    /**
-     * Truncates the torn tail. Files are removed from last to first, so that a crash during the repair leaves a torn
-     * tail rather than a gap.
-     */
-    private void cut(SegmentScan torn, List<RepairStep> steps) {
-        for (int i = scan.beyond().size() - 1; i >= 0; i--) {
-            steps.add(new Delete(scan.beyond().get(i)));
-        }
-        if (torn.last().isNone()) {
-            steps.add(new Delete(torn.file()));
-            return;
-        }
-        steps.add(new Truncate(torn.file(), torn.goodBytes()));
-        if (!torn.name().open()) {
-            steps.add(new Rename(torn.file(), closedFile(torn)));
-        }
-    }
-
-    static Path closedFile(SegmentScan segment) {
-        SegmentName closed =
-                SegmentName.closed(segment.name().first(), segment.last().index());
-        return segment.file().resolveSibling(closed.fileName());
+        steps.addAll(votes.steps());
+        return new Open(steps, repairs);
     }
 }

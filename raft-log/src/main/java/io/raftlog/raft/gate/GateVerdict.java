@@ -4,17 +4,17 @@ import java.util.List;
 
 /** The start gate's decision about a replica. */
 sealed interface GateVerdict {
-    /** The replica is intact. */
-    record Open() implements GateVerdict {}
 
     /**
-     * The replica has lost no durable entry, but torn writes or a lost rename must be repaired before it is opened.
+     * The replica has lost no durable entry.
      *
-     * @param what a description of the repairs, for the node's log
+     * @param steps what must be written before it is opened
+     * @param repairs descriptions of the steps that repair a torn write or a damaged file, for the node's log
      */
-    record OpenAfterRepair(List<RepairStep> steps, String what) implements GateVerdict {
-        public OpenAfterRepair {
+    record Open(List<RepairStep> steps, List<String> repairs) implements GateVerdict {
+        public Open {
             steps = List.copyOf(steps);
+            repairs = List.copyOf(repairs);
         }
     }
 

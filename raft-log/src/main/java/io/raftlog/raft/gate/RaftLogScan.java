@@ -1,79 +1,73 @@
 package io.raftlog.raft.gate;
 
+import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.ReplicaFiles;
+import io.raftlog.raft.journal.JournalRecovery;
+import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.workaround.VoteFiles;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
- * The result of scanning a Raft group's directory: the valid prefix of the log, and the first corruption, if any.
+ * What a Raft group's directory and the journal hold together.
  *
  * <p>Immutable.
  *
- * @param directory the directory with the segment files
+ * @param directory the group's directory
  * @param votes Ratis' files with term, vote and members
- * @param segments the non-empty segments in order, up to and including the first damaged one
- * @param last the last valid entry before any damage
- * @param terms the first index of each term, mapped to the term
- * @param configurations the valid entries that hold a configuration
- * @param damage the first damage; empty if the log is intact
- * @param beyond segment files after the damage
- * @param purged segment files left over from an interrupted purge; the checkpoint includes their entries
- * @param emptySegments whether there are segment files without entries
+ * @param saved the log in the directory; empty if it is missing or damaged
+ * @param log the saved log with the journal's records, up to any damage; a new log if none is saved
+ * @param replayed the sequence up to which the journal had all records of the log
+ * @param damage why the saved log cannot be read, or why later entries were dropped
  */
 record RaftLogScan(
         Path directory,
         VoteFiles votes,
-        List<SegmentScan> segments,
-        EntryPosition last,
-        NavigableMap<Long, Long> terms,
-        List<LogEntryProto> configurations,
-        Optional<LogDamage> damage,
-        List<Path> beyond,
-        List<Path> purged,
-        boolean emptySegments) {
-
-    RaftLogScan {
-        segments = List.copyOf(segments);
-        terms = new TreeMap<>(terms);
-        configurations = List.copyOf(configurations);
-        beyond = List.copyOf(beyond);
-        purged = List.copyOf(purged);
+        Optional<SavedLog> saved,
+        SavedLog log,
+        long replayed,
+        Optional<String> damage) {
+    /**
+     * Reads a group's directory, which need not exist. See {@link JournalRecovery#recover} for the other parameters. The
+     * only thing that this changes is data that the state machine's files have lost.
+     */
+    static RaftLogScan of(
+            Disk disk, Path directory, JournalRecovery journal, ReplicaFiles files, long checkpoint, long committed)
+            throws IOException {
+        VoteFiles votes = VoteFiles.read(VoteFiles.current(directory));
+        Optional<SavedLog> saved;
+        try {
+            saved = Files.isDirectory(directory) ? SavedLog.read(disk, directory) : Optional.empty();
+        } catch (CorruptLogException e) {
+            return new RaftLogScan(
+                    directory,
+                    votes,
+                    Optional.empty(),
+                    SavedLog.empty(),
+                    0,
+                    Optional.of(String.valueOf(e.getMessage())));
+        }
+        JournalRecovery.Recovered recovered =
+                journal.recover(saved.orElseGet(SavedLog::empty), files, checkpoint, committed);
+        return new RaftLogScan(directory, votes, saved, recovered.log(), recovered.replayed(), recovered.damage());
     }
 
-    /** Whether the directory has no vote files and no segments, as for a new replica. */
+    /** Whether the directory has no vote files and no entries, as for a new replica. */
     boolean blank() {
-        return votes.absent() && segments.isEmpty() && !emptySegments;
+        return votes.absent() && log.endIndex() == 0 && damage.isEmpty();
     }
 
-    /** Returns the first index according to the name of the first segment, or 0 if there are no segments. */
-    long first() {
-        return segments.isEmpty() ? 0 : segments.get(0).name().first();
+    /** The last valid entry. */
+    EntryPosition last() {
+        return log.last();
     }
 
-    /** Index of the last valid entry. */
-    long end() {
-        return last.isNone() ? first() - 1 : last.index();
-    }
-
-    /** Whether the log has a valid entry with the same index as {@code entry}, but a different term. */
-    boolean contradicts(EntryPosition entry) {
-        return entry.index() >= first() && entry.index() <= last.index() && termAt(entry.index()) != entry.term();
-    }
-
-    private long termAt(long index) {
-        return terms.floorEntry(index).getValue();
-    }
-
-    /** Returns the closed segments that still have an in-progress name, because a crash lost Ratis' rename. */
-    List<SegmentScan> misnamed() {
-        return segments.stream()
-                .limit(Math.max(0, segments.size() - 1))
-                .filter(segment -> segment.name().open())
-                .toList();
+    /** The directory of Ratis' vote and membership files. */
+    Path current() {
+        return VoteFiles.current(directory);
     }
 }

@@ -2,6 +2,7 @@ package io.raftlog.raft.gate;
 
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
+import io.raftlog.raft.journal.SavedLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,14 +13,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 public sealed interface RepairStep {
     void apply(Disk disk) throws IOException;
 
-    /** Truncates the file to {@code size} bytes. */
-    record Truncate(Path file, long size) implements RepairStep {
+    /** Replaces the Raft log in a group's existing directory. */
+    record Save(Path directory, SavedLog log) implements RepairStep {
         @Override
         public void apply(Disk disk) throws IOException {
-            try (DiskFile open = disk.open(file)) {
-                open.truncate(size);
-                open.force();
-            }
+            log.write(disk, directory);
         }
     }
 
@@ -27,13 +25,6 @@ public sealed interface RepairStep {
         @Override
         public void apply(Disk disk) throws IOException {
             disk.delete(file);
-        }
-    }
-
-    record Rename(Path from, Path to) implements RepairStep {
-        @Override
-        public void apply(Disk disk) throws IOException {
-            disk.rename(from, to);
         }
     }
 

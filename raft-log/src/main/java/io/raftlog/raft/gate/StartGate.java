@@ -1,16 +1,16 @@
 package io.raftlog.raft.gate;
 
 import io.raftlog.common.FileTree;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
-import io.raftlog.log.disk.DiskFile;
-import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.CleanShutdown.GroupState;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
+import io.raftlog.raft.journal.JournalRecovery;
+import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.workaround.Vote;
 import io.raftlog.raft.workaround.VoteBackup;
 import io.raftlog.raft.workaround.VoteBackupContent;
@@ -33,18 +33,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks each Raft log before Ratis opens it, because Ratis would accept a log that has lost entries. The gate repairs
- * torn writes and quarantines replicas that have lost entries.
+ * Checks each Raft log before it is opened, because Raft cannot tell a log that has lost entries from a shorter one. The
+ * gate replays the journal, drops torn writes, and quarantines replicas that have lost entries.
  *
  * <p>Confined to one thread at a time, except {@link #quarantined}.
  */
 public final class StartGate implements AutoCloseable {
-    /** The maximum size of a Raft log entry. Ratis is configured with the same limit. */
-    public static final int MAX_ENTRY_BYTES = 2 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(StartGate.class);
-    /** The number of trailing segments that may contain unsynced writes: the newest segment and its predecessor. */
-    private static final int UNFORCED_SEGMENTS = 2;
 
     private static final String DELETED_SUFFIX = ".deleted";
 
@@ -54,14 +50,8 @@ public final class StartGate implements AutoCloseable {
     private final CleanShutdown cleanShutdown;
     private final Map<UUID, GroupState> cleanlyStopped;
     private final DurableMarkWriter marks;
+    private final JournalRecovery journal;
     private final Map<UUID, String> quarantined;
-
-    /**
-     * The result of a check.
-     *
-     * @param onDisk whether the whole Raft log is known to be on disk
-     */
-    private record Inspection(RaftLogScan scan, DurableMarkContent mark, boolean onDisk, GateVerdict verdict) {}
 
     private StartGate(Disk disk, Path raftDirectory, Consumer<IOException> markFailed) throws IOException {
         this.disk = disk;
@@ -70,6 +60,10 @@ public final class StartGate implements AutoCloseable {
         this.quarantined = new ConcurrentHashMap<>(quarantineDirectory.all());
         this.cleanShutdown = new CleanShutdown(disk, raftDirectory);
         this.cleanlyStopped = cleanShutdown.readAndDelete();
+        this.journal = new JournalRecovery(disk, journalsIn(raftDirectory));
+        if (!disk.list(journalsIn(raftDirectory)).isEmpty()) {
+            journal.read(savedSequences());
+        }
         this.marks = new DurableMarkWriter(markFailed);
     }
 
@@ -78,13 +72,35 @@ public final class StartGate implements AutoCloseable {
      * @param markFailed called when a durable mark cannot be written
      */
     public static StartGate open(Disk disk, Path raftDirectory, Consumer<IOException> markFailed) throws IOException {
-        disk.createDirectories(raftDirectory);
+        disk.createDirectories(journalsIn(raftDirectory));
         try (DirectoryStream<Path> interrupted = Files.newDirectoryStream(raftDirectory, "*" + DELETED_SUFFIX)) {
             for (Path log : interrupted) {
                 FileTree.delete(log);
             }
         }
         return new StartGate(disk, raftDirectory, markFailed);
+    }
+
+    /** The directory of the node's journals. */
+    public static Path journalsIn(Path raftDirectory) {
+        return raftDirectory.resolve("journal");
+    }
+
+    private Map<Long, Long> savedSequences() throws IOException {
+        var sequences = new HashMap<Long, Long>();
+        for (UUID groupId : present()) {
+            try {
+                SavedLog.read(disk, log(groupId)).ifPresent(saved -> sequences.put(saved.id(), saved.sequence()));
+            } catch (CorruptLogException damaged) {
+                // The group is quarantined when it is checked.
+            }
+        }
+        return sequences;
+    }
+
+    /** Empties the journals. Every {@link #present} group must have been checked, and none may be open yet. */
+    public void finishRecovery() throws IOException {
+        journal.finish();
     }
 
     /** Returns the groups that have a Raft log on this node, excluding quarantined groups. */
@@ -121,25 +137,32 @@ public final class StartGate implements AutoCloseable {
         if (quarantined.containsKey(groupId)) {
             return Optional.empty();
         }
-        Path markDirectory = files.map(ReplicaFiles::directory).orElse(log(groupId));
+        ReplicaFiles own = files.orElse(() -> log(groupId));
+        Path markDirectory = own.directory();
         disk.createDirectories(markDirectory);
-        Inspection inspection = inspect(groupId, markDirectory, files, restored, history);
-        if (inspection.verdict() instanceof Quarantine quarantine) {
-            quarantine(groupId, quarantine.reason());
+        DurableMarkContent marked = DurableMark.read(markDirectory);
+        long committed = marked instanceof DurableMarkContent.At at ? at.entry().index() : Long.MAX_VALUE;
+        RaftLogScan scan =
+                RaftLogScan.of(disk, log(groupId), journal, own, restored.last().index(), committed);
+        VoteBackupContent votes = Files.isDirectory(log(groupId))
+                ? VoteBackup.read(disk, log(groupId))
+                : new VoteBackupContent.Unreadable(log(groupId) + " is missing");
+        Optional<GroupState> stopped = Optional.ofNullable(cleanlyStopped.remove(groupId));
+        GateVerdict verdict = GateDecision.decide(scan, new LogLowerBounds(marked, restored, stopped, votes, history));
+        if (!(verdict instanceof GateVerdict.Open open)) {
+            quarantine(groupId, ((Quarantine) verdict).reason());
             return Optional.empty();
         }
-        if (inspection.verdict() instanceof OpenAfterRepair cut) {
-            LOG.warn("Raft group {}: {}", groupId, cut.what());
-            for (RepairStep step : cut.steps()) {
-                step.apply(disk);
-            }
-        }
-        if (!inspection.onDisk()) {
-            force(inspection.scan());
-        }
-        logOpening(groupId, inspection);
-        cleanlyStopped.remove(groupId);
+        logOpening(groupId, scan, marked, open);
         disk.createDirectories(log(groupId));
+        for (RepairStep step : open.steps()) {
+            step.apply(disk);
+        }
+        // A killed process may have left its last renames in the page cache only.
+        if (stopped.isEmpty() && !scan.blank()) {
+            disk.syncDirectory(log(groupId));
+            disk.syncDirectory(scan.current());
+        }
         // Create the vote backup before Ratis can modify the vote and membership files.
         VoteBackup.open(disk, log(groupId));
         DurableMark mark = DurableMark.open(disk, markDirectory);
@@ -147,75 +170,17 @@ public final class StartGate implements AutoCloseable {
         return Optional.of(mark);
     }
 
-    private Inspection inspect(
-            UUID groupId,
-            Path markDirectory,
-            Optional<ReplicaFiles> files,
-            MachineContent restored,
-            ReplicaHistory history)
-            throws IOException {
-        DurableMarkContent mark = DurableMark.read(markDirectory);
-        RaftLogScan scan = RaftLogScanner.scan(
-                log(groupId),
-                restored.last(),
-                files.map(own -> check(own, restored.last(), mark)).orElse(EntryCheck.NOTHING));
-        Optional<GroupState> stopped = Optional.ofNullable(cleanlyStopped.get(groupId));
-        VoteBackupContent votes = Files.isDirectory(log(groupId))
-                ? VoteBackup.read(disk, log(groupId))
-                : new VoteBackupContent.Unreadable(log(groupId) + " is missing");
-        var lowerBounds = new LogLowerBounds(mark, restored, stopped, votes, history);
-        boolean onDisk =
-                stopped.filter(state -> state.last().equals(scan.last())).isPresent();
-        return new Inspection(scan, mark, onDisk, GateDecision.decide(scan, lowerBounds));
-    }
-
-    /**
-     * Returns the check for entries after the checkpoint. Up to the durable mark the data is committed and immutable,
-     * so only its presence is checked. After the mark, a crash may have left the data of overwritten entries, so CRCs
-     * are checked too.
-     */
-    private static EntryCheck check(ReplicaFiles files, EntryPosition checkpoint, DurableMarkContent mark) {
-        long committed = mark instanceof DurableMarkContent.At at ? at.entry().index() : Long.MAX_VALUE;
-        return (entry, command) -> {
-            if (entry.index() <= checkpoint.index()) {
-                return Optional.empty();
-            }
-            return files.problemWith(
-                    entry,
-                    command,
-                    entry.index() <= committed ? ReplicaFiles.Depth.EXTENT : ReplicaFiles.Depth.CONTENT);
-        };
-    }
-
-    /**
-     * Forces the newest segments to disk. Ratis assumes that everything in the files is flushed, but after a process
-     * was killed the last writes may only be in the page cache.
-     */
-    private void force(RaftLogScan scan) throws IOException {
-        if (!Files.isDirectory(scan.directory())) {
-            return;
+    private static void logOpening(UUID groupId, RaftLogScan scan, DurableMarkContent mark, GateVerdict.Open verdict) {
+        if (!verdict.repairs().isEmpty()) {
+            LOG.warn("Raft group {}: {}", groupId, String.join("; ", verdict.repairs()));
         }
-        List<SegmentScan> segments = scan.segments();
-        for (SegmentScan segment :
-                segments.subList(Math.max(0, segments.size() - UNFORCED_SEGMENTS), segments.size())) {
-            // The file no longer exists if the repair deleted it, or forced and renamed it.
-            if (Files.exists(segment.file())) {
-                try (DiskFile file = disk.open(segment.file())) {
-                    file.force();
-                }
-            }
-        }
-        disk.syncDirectory(scan.directory());
-    }
-
-    private static void logOpening(UUID groupId, Inspection inspection) {
-        if (!inspection.scan().blank() && !(inspection.mark() instanceof DurableMarkContent.At)) {
+        if (!scan.blank() && !(mark instanceof DurableMarkContent.At)) {
             LOG.info(
                     "Raft group {} has no readable durable mark; its Raft log is intact and opens with {}",
                     groupId,
-                    inspection.scan().last());
+                    scan.last());
         }
-        LOG.debug("Raft group {} opens with {}; {}", groupId, inspection.scan().last(), inspection.mark());
+        LOG.debug("Raft group {} opens with {}; {}", groupId, scan.last(), mark);
     }
 
     /**
@@ -226,8 +191,9 @@ public final class StartGate implements AutoCloseable {
      */
     public void append(UUID groupId, EntryPosition checkpoint, long term, List<LogEntryProto> entries)
             throws IOException {
-        RaftLogScan scan = RaftLogScanner.scan(log(groupId), checkpoint, EntryCheck.NOTHING);
-        for (RepairStep step : ForcedEntries.plan(disk, scan, checkpoint, term, entries)) {
+        RaftLogScan scan =
+                RaftLogScan.of(disk, log(groupId), journal, () -> log(groupId), Long.MAX_VALUE, Long.MAX_VALUE);
+        for (RepairStep step : ForcedEntries.plan(scan, checkpoint, term, entries)) {
             step.apply(disk);
         }
         VoteBackup.open(disk, log(groupId));
@@ -238,6 +204,8 @@ public final class StartGate implements AutoCloseable {
         if (Files.exists(log(groupId))) {
             throw new IOException("group " + groupId + " already has a Raft log");
         }
+        disk.createDirectories(log(groupId));
+        SavedLog.empty().write(disk, log(groupId));
         Path vote = VoteFiles.vote(VoteFiles.current(log(groupId)));
         new RepairStep.Replace(vote, new Vote(term, "").raftMeta()).apply(disk);
         cleanlyStopped.remove(groupId);
@@ -270,25 +238,16 @@ public final class StartGate implements AutoCloseable {
         }
     }
 
-    /**
-     * Writes the clean-shutdown file. Must be called only after all Raft logs were closed cleanly.
-     *
-     * @param lastOnDisk for each group that was open, the index of the last entry that is on disk with its data. The
-     *     Raft log's files may have later entries without data, which arrived while the group closed and were not
-     *     acknowledged
-     */
-    public void stopped(Map<UUID, Long> lastOnDisk) throws IOException {
+    /** Writes the clean-shutdown file. Must be called only after the Raft logs of these groups were saved and closed. */
+    public void stopped(Set<UUID> groups) throws IOException {
         var states = new HashMap<UUID, GroupState>();
-        for (Map.Entry<UUID, Long> group : lastOnDisk.entrySet()) {
-            Path log = log(group.getKey());
-            Path current = VoteFiles.current(log);
+        for (UUID groupId : groups) {
+            Path current = VoteFiles.current(log(groupId));
             if (Files.isDirectory(current)) {
                 disk.syncDirectory(current);
-                states.put(
-                        group.getKey(),
-                        new GroupState(
-                                RaftLogScanner.lastEntry(log, group.getValue()),
-                                VoteFiles.read(current).crc()));
+                EntryPosition last =
+                        SavedLog.read(disk, log(groupId)).map(SavedLog::last).orElse(EntryPosition.NONE);
+                states.put(groupId, new GroupState(last, VoteFiles.read(current).crc()));
             }
         }
         cleanShutdown.write(states);

@@ -72,7 +72,7 @@ record VoteRepair(
     }
 
     private static RepairStep replaceVote(RaftLogScan scan, Vote vote) {
-        return new RepairStep.Replace(VoteFiles.vote(scan.directory()), vote.raftMeta());
+        return new RepairStep.Replace(VoteFiles.vote(scan.current()), vote.raftMeta());
     }
 
     private static VoteRepair fromBackup(VoteBackupContent.Of backup, RaftLogScan scan, long lastTerm) {
@@ -100,7 +100,7 @@ record VoteRepair(
             what.add(wrongVote.get() + "; restored from its backup: " + restored);
         });
         lostMembers.ifPresent(lost -> {
-            Path file = VoteFiles.members(scan.directory());
+            Path file = VoteFiles.members(scan.current());
             steps.add(saved.members()
                     .<RepairStep>map(members -> new RepairStep.Replace(file, members))
                     .orElse(new RepairStep.Delete(file)));
@@ -114,7 +114,7 @@ record VoteRepair(
     private static Optional<String> lostVote(RaftLogScan scan, SavedVote saved) {
         boolean nothingToLose = scan.blank() && saved.equals(SavedVote.NOTHING);
         return scan.votes().absent() && !nothingToLose
-                ? Optional.of("raft-meta is missing in " + scan.directory())
+                ? Optional.of("raft-meta is missing in " + scan.current())
                 : scan.votes().voteProblem();
     }
 
@@ -126,7 +126,7 @@ record VoteRepair(
         VoteFiles files = scan.votes();
         return files.voteProblem().isEmpty() && !files.absent() && saved.isForgottenBy(files.vote())
                 ? Optional.of(
-                        "raft-meta in " + scan.directory() + " has " + files.vote() + ", but its backup has " + saved)
+                        "raft-meta in " + scan.current() + " has " + files.vote() + ", but its backup has " + saved)
                 : Optional.empty();
     }
 
@@ -135,7 +135,7 @@ record VoteRepair(
         return files.membersProblem().isEmpty()
                         && files.members().isEmpty()
                         && saved.members().isPresent()
-                ? Optional.of("raft-meta.conf is missing in " + scan.directory())
+                ? Optional.of("raft-meta.conf is missing in " + scan.current())
                 : files.membersProblem();
     }
 }

@@ -2,8 +2,7 @@ package io.raftlog.raft.host;
 
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.ReplicatedStateMachine;
-import io.raftlog.raft.gate.StartGate;
-import io.raftlog.raft.ratis.GroupProperties;
+import io.raftlog.raft.journal.Journal;
 import io.raftlog.raft.transport.PeerTransport;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys;
@@ -46,13 +45,13 @@ final class EntrySizes {
         long data = machine instanceof LogBackedStateMachine logBacked ? logBacked.maxDataBytes() : 0;
         fits(
                 "the longest command, " + machine.maxCommandBytes() + ", and its envelope",
-                machine.maxCommandBytes() + GroupProperties.ENTRY_OVERHEAD_BYTES,
+                machine.maxCommandBytes() + Journal.ENTRY_OVERHEAD_BYTES,
                 "the largest entry that is read from a Raft log",
-                StartGate.MAX_ENTRY_BYTES);
+                Journal.MAX_ENTRY_BYTES);
         fits(
                 "the longest command, " + machine.maxCommandBytes() + ", with its data, " + data
                         + ", and their envelope",
-                machine.maxCommandBytes() + data + GroupProperties.ENTRY_OVERHEAD_BYTES,
+                machine.maxCommandBytes() + data + Journal.ENTRY_OVERHEAD_BYTES,
                 "an entry",
                 RaftServerConfigKeys.Log.Appender.bufferByteLimit(properties).getSize());
     }

@@ -51,6 +51,7 @@ final class GatedGroups implements AutoCloseable {
             for (UUID group : gate.present()) {
                 groups.admit(group, ReplicaHistory.UNKNOWN);
             }
+            gate.finishRecovery();
         } catch (IOException | RuntimeException e) {
             groups.abandonAll();
             gate.close();
@@ -167,8 +168,8 @@ final class GatedGroups implements AutoCloseable {
     }
 
     /** See {@link StartGate#stopped}. */
-    synchronized void stopped(Map<UUID, Long> lastOnDisk) throws IOException {
-        gate.stopped(lastOnDisk);
+    synchronized void stopped(Set<UUID> groups) throws IOException {
+        gate.stopped(groups);
     }
 
     @Override

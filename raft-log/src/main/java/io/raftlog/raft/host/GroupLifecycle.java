@@ -12,7 +12,6 @@ import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -208,19 +207,16 @@ final class GroupLifecycle {
      * Closes the server and all groups. Stops waiting after a timeout, which is safe because acknowledged entries are
      * already on disk.
      *
-     * @return index of the last entry on disk of each open group; empty if not all closed in time
+     * @return the groups that were open; empty if not all closed in time
      */
-    Optional<Map<UUID, Long>> closeAll() throws IOException {
+    Optional<Set<UUID>> closeAll() throws IOException {
         return bounded.of("the Raft server", () -> {
             List<RaftServer.Division> hosted = divisions().toList();
             List<RaftServer.Division> open =
                     hosted.stream().filter(GroupLifecycle::isUsable).toList();
             server.close();
             hosted.forEach(division -> machine(division).logClosed());
-            return open.stream()
-                    .collect(Collectors.toMap(
-                            GroupLifecycle::groupId,
-                            division -> division.getRaftLog().getFlushIndex()));
+            return open.stream().map(GroupLifecycle::groupId).collect(Collectors.toSet());
         });
     }
 

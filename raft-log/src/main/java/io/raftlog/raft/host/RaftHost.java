@@ -46,6 +46,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -220,6 +221,11 @@ public final class RaftHost implements AutoCloseable {
     /** The estimated heap bytes that all partition replicas and their Raft logs use. */
     public long replicaHeapBytes() {
         return checkpointer.memory().usedBytes();
+    }
+
+    /** @param observer receives the duration of each force of the partitions' journal, in nanoseconds */
+    public void onJournalForce(LongConsumer observer) {
+        machines.journals().onForce(observer);
     }
 
     /** The bytes of entry data that all groups keep in memory. */
@@ -442,9 +448,9 @@ public final class RaftHost implements AutoCloseable {
         proposals.close();
         checkpointer.close();
         try {
-            Optional<Map<UUID, Long>> lastOnDisk = lifecycle.closeAll();
-            if (lastOnDisk.isPresent()) {
-                gate.stopped(lastOnDisk.get());
+            Optional<Set<UUID>> closed = lifecycle.closeAll();
+            if (closed.isPresent()) {
+                gate.stopped(closed.get());
             }
         } finally {
             gate.close();

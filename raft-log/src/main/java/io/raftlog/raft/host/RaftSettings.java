@@ -1,6 +1,5 @@
 package io.raftlog.raft.host;
 
-import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.ratis.GroupProperties;
 import io.raftlog.raft.transport.PeerRpcType;
 import java.util.List;
@@ -27,48 +26,28 @@ final class RaftSettings {
         RaftConfigKeys.Rpc.setType(properties, new PeerRpcType());
         durability(properties);
         sizes(properties);
-        purging(properties, config.raftLog());
         timing(properties, config);
         return properties;
     }
 
     private static void durability(RaftProperties properties) {
-        // Asynchronous and unsafe flushes would acknowledge entries that are not on disk.
-        RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
-        RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
-        // Fail on a corrupt log instead of silently truncating it.
-        RaftServerConfigKeys.Log.setCorruptionPolicy(properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
-        // Let Ratis force an entry and its data in parallel. It still waits for both before acknowledging.
-        RaftServerConfigKeys.Log.StateMachineData.setSync(properties, false);
-        RaftServerConfigKeys.Log.StateMachineData.setCachingEnabled(properties, true);
         // Keep Ratis' free-space check minimal. The node checks its free disk space itself at startup, so this limit
         // matters only for groups added later.
         RaftServerConfigKeys.setStorageFreeSpaceMin(properties, SizeInBytes.valueOf("1MB"));
         // Disable Ratis' snapshots: GroupCheckpoints takes checkpoints and purges the log instead.
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
         RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, false);
+        RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
         // A read first confirms leadership with a majority (ReadIndex).
         RaftServerConfigKeys.Read.setOption(properties, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
     }
 
     private static void sizes(RaftProperties properties) {
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, MAX_ENTRY);
-        // Preallocate little: a partition's Raft log has no record data, and Ratis preallocates by writing zeros.
-        RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("4KB"));
-        RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
-        RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("16MB"));
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf("64MB"));
         // Keep the retry cache short-lived. Producer sequences already deduplicate retries, so the cache would only
         // waste memory on every replica.
         RaftServerConfigKeys.RetryCache.setExpiryTime(properties, seconds(5));
-    }
-
-    private static void purging(RaftProperties properties, RaftLogPolicy policy) {
-        // Keep segments small, because only closed segments can be purged.
-        RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(policy.segmentBytes()));
-        // Let Ratis purge as little as one entry. PurgePlan purges whole files, and a change of term can leave a file
-        // with only one entry.
-        RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     }
 
     private static void timing(RaftProperties properties, RaftHost.Config config) {

@@ -4,10 +4,13 @@ import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.checkpoint.Checkpointer;
+import io.raftlog.raft.gate.StartGate;
 import io.raftlog.raft.machine.DataThreads;
+import io.raftlog.raft.machine.Journals;
 import io.raftlog.raft.machine.RatisLogBackedStateMachine;
 import io.raftlog.raft.machine.RatisStateMachine;
 import io.raftlog.raft.workaround.ExpectedCloses;
+import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -16,7 +19,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.statemachine.StateMachine;
 
 /**
- * Adapts the state machines of the groups that have passed the start gate to Ratis, and owns the thread pools that they
+ * Adapts the state machines of the groups that have passed the start gate to Ratis, and owns the journals and threads that they
  * share.
  *
  * <p>Thread-safe.
@@ -29,7 +32,7 @@ final class StateMachines implements AutoCloseable {
     private final Checkpointer checkpointer;
     private final GroupActivity activity;
     private final ExecutorService reads = DataThreads.reading();
-    private final ExecutorService forces = DataThreads.forcing();
+    private final Journals journals;
     private final AtomicLong unreplicated = new AtomicLong();
 
     StateMachines(
@@ -45,6 +48,7 @@ final class StateMachines implements AutoCloseable {
         this.closes = closes;
         this.checkpointer = checkpointer;
         this.activity = activity;
+        this.journals = new Journals(StartGate.journalsIn(config.directory()), config.raftLog(), config.failStop());
     }
 
     /** Called by Ratis when it opens a group, which must have passed the start gate. */
@@ -57,14 +61,16 @@ final class StateMachines implements AutoCloseable {
                 ? new RatisLogBackedStateMachine(
                         logBacked,
                         admitted.mark(),
+                        journals::open,
                         config.failStop(),
                         closingExpected,
                         checkpointer,
                         config.clusterLevel(),
-                        new RatisLogBackedStateMachine.Shared(reads, forces, unreplicated))
+                        new RatisLogBackedStateMachine.Shared(reads, unreplicated))
                 : new RatisStateMachine(
                         machine,
                         admitted.mark(),
+                        journals::open,
                         config.failStop(),
                         closingExpected,
                         checkpointer,
@@ -73,13 +79,17 @@ final class StateMachines implements AutoCloseable {
         return adapter;
     }
 
+    Journals journals() {
+        return journals;
+    }
+
     long unreplicatedBytes() {
         return unreplicated.get();
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         reads.shutdown();
-        forces.shutdown();
+        journals.close();
     }
 }

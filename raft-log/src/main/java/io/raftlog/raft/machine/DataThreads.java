@@ -29,7 +29,7 @@ public final class DataThreads {
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
                 DaemonThreads.named("entry-data"),
-                // Unlike CallerRunsPolicy, this handler runs the task even after shutdown, because the log thread waits
+                // Unlike CallerRunsPolicy, this handler runs the task even after shutdown, because the journal waits
                 // for the result.
                 (flush, busy) -> flush.run());
         // Start the threads in advance. Started on demand, they could be needed while a hundred groups elect their

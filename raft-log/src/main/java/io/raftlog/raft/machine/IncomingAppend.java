@@ -4,8 +4,8 @@ import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.IncomingEntry;
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.ReplicatedStateMachine;
+import io.raftlog.raft.journal.Journal;
 import io.raftlog.raft.ratis.Bytes;
-import io.raftlog.raft.ratis.GroupProperties;
 import io.raftlog.raft.transport.InvalidMessageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -114,15 +114,14 @@ final class IncomingAppend {
     }
 
     /**
-     * Checks that the entry without its data fits into the write buffer of the Raft log; see {@link GroupProperties}.
+     * Checks that the entry without its data fits into a record of the journal.
      */
     private void checkSize(LogEntryProto entry, ReplicatedStateMachine machine) throws IOException {
         int command = entry.getStateMachineLogEntry().getLogData().size();
         int data = dataOf(entry).size();
         if (command > machine.maxCommandBytes()
                 || data > (machine instanceof LogBackedStateMachine logBacked ? logBacked.maxDataBytes() : 0)
-                || entry.getSerializedSize() - data
-                        > machine.maxCommandBytes() + GroupProperties.ENTRY_OVERHEAD_BYTES / 2) {
+                || entry.getSerializedSize() - data > machine.maxCommandBytes() + Journal.ENTRY_OVERHEAD_BYTES / 2) {
             throw invalid(entry, "an entry of " + entry.getSerializedSize() + " bytes is too large");
         }
     }

@@ -6,7 +6,6 @@ import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.checkpoint.Checkpointer;
-import io.raftlog.raft.checkpoint.RaftLogMemory;
 import io.raftlog.raft.gate.DurableMark;
 import io.raftlog.raft.ratis.Bytes;
 import java.io.IOException;
@@ -17,7 +16,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -42,37 +40,27 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
      * Shared by all state machines of a node.
      *
      * @param reads runs disk reads for lagging followers
-     * @param forces runs flushes in parallel with the groups' log threads
      * @param unreplicated the bytes of entry data that all groups keep in memory
      */
-    public record Shared(Executor reads, Executor forces, AtomicLong unreplicated) {}
+    public record Shared(Executor reads, AtomicLong unreplicated) {}
 
     private final LogBackedStateMachine machine;
     private final Executor reads;
-    private final DataFlusher flusher;
     private final UnreplicatedData recent;
-    private final long segmentDataBytes;
-    private final RaftLogMemory memory;
-    /** The bytes of data that the entries in the Raft log's open file refer to. Guarded by the log's lock. */
-    private long dataInFile;
-    /** The number of entries that this process has appended to the Raft log's open file. Guarded by the log's lock. */
-    private long entriesInFile;
 
     public RatisLogBackedStateMachine(
             LogBackedStateMachine machine,
             DurableMark mark,
+            LogOpener logs,
             FailStop failStop,
             BooleanSupplier closingExpected,
             Checkpointer checkpointer,
             IntSupplier clusterLevel,
             Shared shared) {
-        super(machine, mark, failStop, closingExpected, checkpointer, clusterLevel);
+        super(machine, mark, logs, failStop, closingExpected, checkpointer, clusterLevel);
         this.machine = machine;
         this.reads = shared.reads();
-        this.flusher = new DataFlusher(shared.forces(), System::nanoTime);
         this.recent = new UnreplicatedData(shared.unreplicated(), MAX_UNREPLICATED_BYTES);
-        this.segmentDataBytes = checkpointer.policy().segmentDataBytes();
-        this.memory = checkpointer.memory();
     }
 
     @Override
@@ -86,38 +74,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
         if (!machine.admits(term, command)) {
             throw new StateMachineException("not admitted in term " + term, null, false);
         }
-        beforeAppend(Objects.requireNonNull(transaction.getStateMachineLogEntry()));
         return transaction;
-    }
-
-    /**
-     * Called by Ratis on a follower when an entry is appended, under the log's lock. For entries recovered at startup,
-     * Ratis calls it when they are applied instead.
-     */
-    @Override
-    public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
-        if (entry.getIndex() == group().nextIndex()) {
-            beforeAppend(entry.getStateMachineLogEntry());
-        }
-        return super.startTransaction(entry, role);
-    }
-
-    /**
-     * Called under the log's lock before an entry is appended. Rolls the Raft log to a new file if the open file refers
-     * to too much data or has too many entries, or if the state machine requests a roll. Data can be deleted only after
-     * the file that refers to it is purged.
-     */
-    private void beforeAppend(StateMachineLogEntryProto entry) {
-        int data = entry.getStateMachineEntry().getStateMachineData().size();
-        if (dataInFile >= segmentDataBytes
-                || entriesInFile >= memory.maxEntriesPerFile()
-                || (data == 0 && machine.beginsLogFile(Bytes.buffer(entry.getLogData())))) {
-            group().endLogFile();
-            dataInFile = 0;
-            entriesInFile = 0;
-        }
-        dataInFile += data;
-        entriesInFile++;
     }
 
     private void checkData(TransactionContext transaction) throws StateMachineException {
@@ -146,17 +103,17 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     }
 
     @Override
-    public CompletableFuture<Void> flush(long index) {
-        settleDirectory();
-        return flusher.run(() -> force(index));
-    }
-
-    private void force(long index) {
+    public void writeData(long index) {
         long truncations = recent.truncations();
         orHalt("flush up to entry " + index, () -> recent.flushed(machine.flush(index), truncations));
         if (!group().info().isLeader()) {
             recent.release(index);
         }
+    }
+
+    @Override
+    public void forceData() {
+        orHalt("flush of entry data", machine::force);
     }
 
     @Override
@@ -169,10 +126,11 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
 
     /** Releases cached data periodically, because an idle group applies no entries that would trigger the release. */
     @Override
-    void onPeriodicCheck() {
+    boolean releaseCachedData() {
         if (!recent.isEmpty() && group().isRunning()) {
             applied(getLastAppliedTermIndex().getIndex());
         }
+        return !recent.isEmpty();
     }
 
     private long sentToAll(long applied) {

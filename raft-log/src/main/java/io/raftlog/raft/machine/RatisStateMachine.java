@@ -9,8 +9,9 @@ import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.checkpoint.Checkpointer;
 import io.raftlog.raft.checkpoint.GroupCheckpoints;
 import io.raftlog.raft.gate.DurableMark;
+import io.raftlog.raft.journal.EntryData;
+import io.raftlog.raft.journal.ReplicaLog;
 import io.raftlog.raft.ratis.Bytes;
-import io.raftlog.raft.ratis.GroupProperties;
 import io.raftlog.raft.ratis.Proposal;
 import io.raftlog.raft.ratis.ProposalRouter;
 import io.raftlog.raft.ratis.RatisGroup;
@@ -29,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
-import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -53,24 +53,29 @@ import org.apache.ratis.thirdparty.com.google.common.base.Ascii;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Connects a {@link ReplicatedStateMachine} to Ratis' callbacks, and halts the process on errors that Ratis would
  * ignore.
  */
-public class RatisStateMachine extends BaseStateMachine implements AppendValidator {
-    private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
+public class RatisStateMachine extends BaseStateMachine implements AppendValidator, EntryData {
     private static final int MAX_REASON_LENGTH = 500;
+
+    /** Opens a group's Raft log, and hands it to Ratis. */
+    @FunctionalInterface
+    public interface LogOpener {
+        ReplicaLog open(RatisStateMachine machine, RaftStorage storage) throws IOException;
+    }
 
     private final ReplicatedStateMachine machine;
     private final FailStop failStop;
     private final BooleanSupplier closingExpected;
     private final Checkpointer checkpointer;
     private final IntSupplier clusterLevel;
-    private final LongConsumer check = this::check;
+    private final Checkpointer.Check check = this::check;
     private final DurableMark mark;
+    private final LogOpener logs;
+    private volatile @Nullable ReplicaLog log;
     private @Nullable RatisGroup group;
     private Runnable unregisterTimer = () -> {};
     private GroupActivity activity = new GroupActivity(System::nanoTime);
@@ -92,12 +97,14 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     public RatisStateMachine(
             ReplicatedStateMachine machine,
             DurableMark mark,
+            LogOpener logs,
             FailStop failStop,
             BooleanSupplier closingExpected,
             Checkpointer checkpointer,
             IntSupplier clusterLevel) {
         this.machine = machine;
         this.mark = mark;
+        this.logs = logs;
         this.failStop = failStop;
         this.closingExpected = closingExpected;
         this.checkpointer = checkpointer;
@@ -114,30 +121,38 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         super.initialize(server, groupId, storage);
         directory = Optional.of(GroupDirectory.open(storage.getStorageDir()));
         getLifeCycle().transition(LifeCycle.State.STARTING);
-        var opened = new RatisGroup(server, groupId, clusterLevel);
+        var opened = new RatisGroup(server, groupId, clusterLevel, this::wakeCheck);
         group = opened;
         unregisterTimer = ListenerTimers.opened(RaftGroupMemberId.valueOf(server.getId(), groupId), opened::isListener);
         machine.opened(opened);
-        GroupCheckpoints started = checkpointer.of(
-                machine, opened, storage.getStorageDir().getCurrentDir().toPath());
+        GroupCheckpoints started = checkpointer.of(machine, opened);
         setLastAppliedTermIndex(started.begin(checkpointer.staggered(opened)));
         checkpoints = started;
         checkpointer.add(check);
-        GroupProperties.opening(machine.maxCommandBytes());
+        ReplicaLog entries = logs.open(this, storage);
+        entries.onFlush(sequence -> mark.flushed(entries.id(), sequence));
+        log = entries;
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 
-    private void check(long nowNanos) {
-        GroupCheckpoints open = checkpoints;
-        if (open != null) {
-            try {
-                orHalt("release of cached entry data", this::onPeriodicCheck);
-                orHalt("checkpoint", () -> open.check(nowNanos));
-            } catch (IllegalStateException closing) {
-                // This is reached only while the group is closing, when a failure is harmless. Otherwise orHalt has
-                // already halted the process.
-            }
+    private boolean check(long nowNanos) {
+        var again = new AtomicBoolean();
+        try {
+            orHalt("release of cached entry data", () -> again.set(releaseCachedData()));
+            orHalt("checkpoint", () -> {
+                if (Objects.requireNonNull(checkpoints).check(nowNanos)) {
+                    again.set(true);
+                }
+            });
+        } catch (IllegalStateException closing) {
+            // This is reached only while the group is closing, when a failure is harmless. Otherwise orHalt has
+            // already halted the process.
         }
+        return again.get();
+    }
+
+    final void wakeCheck() {
+        checkpointer.wake(check);
     }
 
     /**
@@ -270,8 +285,9 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
             applied(entry.getIndex());
             GroupCheckpoints open = checkpoints;
             if (open != null) {
-                open.applied(command.size());
+                open.applied(entry.getIndex(), command.size());
             }
+            wakeCheck();
             reply.complete(Message.valueOf(Bytes.share(result)));
         });
         return reply;
@@ -288,8 +304,10 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     /** Called by the apply thread after each entry with a command. */
     void applied(long index) {}
 
-    /** Called several times a second, even if nothing is applied. It runs on a thread that all groups share. */
-    void onPeriodicCheck() {}
+    /** Called soon after {@link #wakeCheck}, on a thread that all groups share. Returns whether cached data remains. */
+    boolean releaseCachedData() {
+        return false;
+    }
 
     @Override
     public CompletableFuture<Message> query(Message request) {
@@ -333,6 +351,7 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     public void reinitialize() {
         setLastAppliedTermIndex(Objects.requireNonNull(checkpoints).last());
         leaderEntryApplied = false;
+        wakeCheck();
         getLifeCycle().transition(LifeCycle.State.STARTING);
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
@@ -347,6 +366,11 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         super.notifyTermIndexUpdated(term, index);
         mark.advance(new EntryPosition(term, index));
         orHalt("entry " + index + " without command", () -> machine.passed(new EntryPosition(term, index)));
+        GroupCheckpoints open = checkpoints;
+        if (open != null) {
+            open.passed(index);
+        }
+        wakeCheck();
         if (leaderEntryApplied) {
             leaderEntryApplied = false;
             orHalt("start of leadership in term " + term, () -> beginLeadership(term));
@@ -399,21 +423,11 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         electedTerm = term;
     }
 
-    /** Called before Ratis forces the log. Syncs the directory, because the log file may have just been created. */
     @Override
-    public CompletableFuture<Void> flush(long index) {
-        settleDirectory();
-        return CompletableFuture.completedFuture(null);
-    }
+    public void writeData(long index) {}
 
     @Override
-    public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
-        if (closingExpected.getAsBoolean()) {
-            LOG.info("an entry of group {} was not written, because its Raft log is closing", getGroupId(), cause);
-            return;
-        }
-        failStop.halt(groupUuid(), "writing the Raft log failed", cause);
-    }
+    public void forceData() {}
 
     private @Nullable UUID groupUuid() {
         RaftGroupId id = getGroupId();
@@ -433,7 +447,6 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         checkpointer.remove(check);
         GroupCheckpoints open = checkpoints;
         if (open != null) {
-            group().closes();
             orHalt("last checkpoint", open::close);
         }
         machine.leaderLost();
@@ -442,11 +455,24 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     }
 
     /**
-     * Called after the group's Raft log is closed. Ratis closes the log after the state machine, and may write and
-     * flush entries until then.
+     * Saves the Raft log, and closes the state machine's files. Called after Ratis has closed the replica, which may append
+     * entries until then. Halts the process if the log cannot be saved, because only a restart would replay its records.
      */
     public final void logClosed() {
-        machine.closed();
+        ReplicaLog open = log;
+        try {
+            if (open != null) {
+                open.close();
+            }
+        } catch (IOException | RuntimeException e) {
+            logFailed(e);
+        } finally {
+            machine.closed();
+        }
+    }
+
+    final void logFailed(Exception cause) {
+        failStop.halt(groupUuid(), "writing the Raft log failed", cause);
     }
 
     /**

@@ -7,7 +7,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory cache of the data of entries that are not yet on disk, or not yet sent to every follower. Ratis may read
+ * An in-memory cache of the data of entries that are not yet in the state machine's files, or not yet sent to every follower. Ratis may read
  * an entry's data as soon as it is appended, so the data must be cached by then.
  *
  * <p>Thread-safe. Does no I/O, because truncation calls it under the Raft log's lock.
@@ -16,8 +16,8 @@ final class UnreplicatedData {
     private final ConcurrentSkipListMap<Long, ByteString> byIndex = new ConcurrentSkipListMap<>();
     private final AtomicLong totalBytes;
     private final long maxBytes;
-    /** The index up to which the entries' data is on this node's disk. Guarded by this, as is {@link #truncations}. */
-    private long onDisk = -1;
+    /** The index up to which the entries' data is in the state machine's files. Guarded by this, as is {@link #truncations}. */
+    private long written = -1;
 
     private long truncations;
 
@@ -26,7 +26,7 @@ final class UnreplicatedData {
 
     /**
      * @param totalBytes bytes kept by all groups of this node
-     * @param maxBytes the limit for {@code totalBytes}. Above it, data that is on disk is released even if it must be
+     * @param maxBytes the limit for {@code totalBytes}. Above it, data that is written is released even if it must be
      *     read again for a slow follower
      */
     UnreplicatedData(AtomicLong totalBytes, long maxBytes) {
@@ -65,25 +65,25 @@ final class UnreplicatedData {
      * Records a completed flush. The flush is ignored if it overlapped a truncation, because the flushed entries may
      * have been replaced.
      *
-     * @param upTo last index whose data is on disk according to the flush
+     * @param upTo last index whose data is written according to the flush
      * @param truncationsBefore number of truncations when the flush started
      */
     synchronized void flushed(long upTo, long truncationsBefore) {
         if (truncations == truncationsBefore) {
-            onDisk = upTo;
+            written = upTo;
         }
     }
 
     /**
-     * Releases data that is on disk and was sent to all followers.
+     * Releases data that is written and was sent to all followers.
      *
      * @param sent the last index that was sent to every follower
      */
     synchronized void release(long sent) {
-        long upTo = Math.min(onDisk, sent);
+        long upTo = Math.min(written, sent);
         for (var first = byIndex.firstEntry(); first != null; first = byIndex.firstEntry()) {
             long index = first.getKey();
-            if (index > upTo && (index > onDisk || !isBeyondLimit())) {
+            if (index > upTo && (index > written || !isBeyondLimit())) {
                 return;
             }
             remove(index);
@@ -96,7 +96,7 @@ final class UnreplicatedData {
      * answered. Entries that await the local flush are skipped, because they are usually released right after it.
      */
     synchronized void detach(long applied) {
-        long upTo = Math.min(applied, onDisk);
+        long upTo = Math.min(applied, written);
         if (upTo > copied) {
             byIndex.subMap(copied, false, upTo, true)
                     .forEach((index, data) ->
@@ -108,7 +108,7 @@ final class UnreplicatedData {
     /** Drops the data of truncated entries, from {@code index} on, inclusive. */
     synchronized void truncate(long index) {
         truncations++;
-        onDisk = Math.min(onDisk, index - 1);
+        written = Math.min(written, index - 1);
 
         byIndex.tailMap(index, true).keySet().forEach(this::remove);
     }

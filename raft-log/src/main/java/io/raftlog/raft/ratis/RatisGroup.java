@@ -6,8 +6,6 @@ import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.raft.workaround.ApplySignal;
-import io.raftlog.raft.workaround.LogFileEnd;
-import io.raftlog.raft.workaround.LogWriterSignal;
 import io.raftlog.raft.workaround.ProposalPermits;
 import io.raftlog.raft.workaround.SharedThreads;
 import java.io.IOException;
@@ -44,17 +42,17 @@ public final class RatisGroup implements RaftGroupHandle {
     private final RaftServer server;
     private final RaftGroupId groupId;
     private final IntSupplier clusterLevel;
+    private final Runnable requestPurge;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
     /** Ratis' object for this node's replica of the group; null until Ratis has created the group. */
     private volatile RaftServer.@Nullable Division division;
 
-    private volatile @Nullable LogWriterSignal logWriter;
-
-    public RatisGroup(RaftServer server, RaftGroupId groupId, IntSupplier clusterLevel) {
+    public RatisGroup(RaftServer server, RaftGroupId groupId, IntSupplier clusterLevel, Runnable requestPurge) {
         this.server = server;
         this.groupId = groupId;
         this.clusterLevel = clusterLevel;
+        this.requestPurge = requestPurge;
     }
 
     public UUID id() {
@@ -79,15 +77,6 @@ public final class RatisGroup implements RaftGroupHandle {
         ApplySignal.replaceIn(division());
         ProposalPermits.replaceIn(division());
         SharedThreads.replaceIn(division(), transport().callThreads());
-        logWriter = LogWriterSignal.replaceIn(division());
-    }
-
-    /** Wakes the log writer thread, because the group is about to close. */
-    public void closes() {
-        LogWriterSignal waiting = logWriter;
-        if (waiting != null) {
-            waiting.groupCloses();
-        }
     }
 
     /** Whether the group is open and not closing yet. */
@@ -135,14 +124,11 @@ public final class RatisGroup implements RaftGroupHandle {
         }
     }
 
-    /** Index of the next entry. */
-    public long nextIndex() {
-        return openDivision().getRaftLog().getNextIndex();
-    }
-
-    /** Makes the next entry start a new file of the Raft log. Call this under the Raft log's write lock. */
-    public void endLogFile() {
-        LogFileEnd.beforeNextEntry(openDivision().getRaftLog());
+    /** The number of entries in this replica's Raft log. */
+    public long logEntries() {
+        RaftLog log = openDivision().getRaftLog();
+        long start = log.getStartIndex();
+        return start == RaftLog.INVALID_LOG_INDEX ? 0 : log.getNextIndex() - start;
     }
 
     /** Whether this entry is still in this replica's Raft log, and was not replaced by another. */
@@ -234,6 +220,11 @@ public final class RatisGroup implements RaftGroupHandle {
             throw new CompletionException(new ProposalRejectedException("rejected before it was appended", cause));
         }
         throw new CompletionException(cause);
+    }
+
+    @Override
+    public void requestPurge() {
+        requestPurge.run();
     }
 
     @Override

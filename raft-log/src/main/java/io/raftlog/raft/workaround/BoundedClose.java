@@ -13,10 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a close operation with a timeout, because closing may deadlock.
+ * Runs a close operation with a timeout, because closing may hang.
  *
- * <p>Defect: closing a Raft log holds its write lock and waits for the cache eviction thread. That thread may be
- * waiting for the same lock. Ratis 3.3.0 · Upstream: caused by RATIS-1893 with RATIS-2017, no fix found · Test:
+ * <p>Defect: closing a replica waits for its threads without a timeout, so one stuck group would keep the node from stopping. Ratis 3.3.0 · Upstream: none found · Test:
  * {@code BoundedCloseTest}
  */
 public record BoundedClose(Duration timeout) {

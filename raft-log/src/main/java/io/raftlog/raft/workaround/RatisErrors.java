@@ -16,15 +16,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Stops the node when Ratis logs a write failure instead of throwing it.
  *
- * <p>Defect: if the final sync fails while Ratis closes a log file, Ratis swallows the exception and treats the entries
- * as durable. Ratis 3.3.0 · Upstream: none found · Test: {@code RatisErrorsTest}
+ * <p>Defect: if the members or a candidate's vote cannot be written, Ratis swallows the exception and continues. Ratis 3.3.0 · Upstream: none found · Test: {@code RatisErrorsTest}
  */
 public final class RatisErrors extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(RatisErrors.class);
     /** The Ratis loggers whose error messages can mean that a write did not reach the disk. */
     private static final List<String> LOGGERS = List.of(
-            "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream",
-            "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker",
             // RaftStorage writes the membership file.
             "org.apache.ratis.server.storage.RaftStorage",
             // LeaderElection writes a candidate's term and vote. It also logs unrelated failures, which isLostWrite

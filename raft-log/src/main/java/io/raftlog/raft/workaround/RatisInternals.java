@@ -66,4 +66,19 @@ final class RatisInternals {
         field.setAccessible(true);
         return field;
     }
+
+    /** Returns a method for repeated calls of {@link #invoke}. Inherited methods are not searched. */
+    static Method method(Object target, String name, Class<?>... parameters) throws NoSuchMethodException {
+        Method method = target.getClass().getDeclaredMethod(name, parameters);
+        method.setAccessible(true);
+        return method;
+    }
+
+    static void invoke(Method method, Object target, Object... arguments) {
+        try {
+            method.invoke(target, arguments);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("Ratis' " + method.getName() + " failed", e);
+        }
+    }
 }

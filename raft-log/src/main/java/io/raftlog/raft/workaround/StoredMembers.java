@@ -30,6 +30,7 @@ public final class StoredMembers {
             RaftConfiguration members = LogProtoUtils.toRaftConfiguration(LogEntryProto.parseFrom(stored));
             return inLog.stream()
                     .filter(entry -> entry.getIndex() == members.getLogEntryIndex()
+                            && entry.hasConfigurationEntry()
                             && !LogProtoUtils.toRaftConfiguration(entry).equals(members))
                     .findAny()
                     .map(entry -> "has other members than entry " + entry.getIndex() + " of the Raft log");

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Syncs a directory after Ratis has created or renamed files in it. The sync is skipped if the directory's modification
  * time is unchanged.
  *
- * <p>Defect: votes and log files are renamed into place without a sync of the directory.
+ * <p>Defect: votes and members are renamed into place without a sync of the directory.
  * Ratis 3.3.0 · Upstream: none found · Test: {@code SyncedDirectoryTest}
  *
  * <p>Thread-safe.

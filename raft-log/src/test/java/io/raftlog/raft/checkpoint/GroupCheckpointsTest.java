@@ -4,6 +4,7 @@ import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.Checkpoint;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
@@ -12,10 +13,9 @@ import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.host.RaftHost;
+import io.raftlog.raft.journal.SavedLog;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -26,7 +26,6 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -203,12 +202,8 @@ class GroupCheckpointsTest {
         }
     }
 
-    private boolean holdsFirstEntry() {
-        Path log = folder.resolve("raft").resolve(GROUP.toString()).resolve("current");
-        try (Stream<Path> files = Files.list(log)) {
-            return files.anyMatch(file -> file.getFileName().toString().matches("log_(0-.*|inprogress_0)"));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    private boolean holdsFirstEntry() throws IOException {
+        Path directory = folder.resolve("raft").resolve(GROUP.toString());
+        return SavedLog.read(new LocalDisk(), directory).orElseThrow().startIndex() == 0;
     }
 }

@@ -22,11 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that a damaged replica either opens with all acknowledged entries or is quarantined. Unmodified Ratis would
- * open about half of these damaged replicas with a shorter log.
+ * Tests that a damaged replica either opens with all acknowledged entries or is quarantined.
  *
- * <p>Each row runs twice. The first run uses the files of a killed process, whose checkpoint ends where the open
- * segment begins. The second uses the files of a clean stop, whose checkpoint includes everything. Entries included in
+ * <p>Each row runs twice. The first run uses the files of a killed process, whose last entries are only in the journal. The second uses the files of a clean stop, whose checkpoint includes everything. Entries included in
  * a checkpoint may be missing from the Raft log.
  */
 @Slow("starts and stops Raft servers for each row, twice")
@@ -66,7 +64,7 @@ class CorruptionTableTest {
     }
 
     /**
-     * Writes the replica files on which the rows run. Each restart begins a new term, and so a new Raft log segment.
+     * Writes the replica files on which the rows run. Each restart begins a new term.
      */
     @BeforeAll
     static void writeImages() throws Exception {
@@ -91,59 +89,14 @@ class CorruptionTableTest {
     static Stream<Row> rows() {
         return Stream.of(
                 new Row("nothing happened", files -> {}, INTACT),
-                new Row("one bit in a closed segment", files -> files.flip(files.closed(1), 500), QUARANTINED),
-                new Row("one bit in the open segment", files -> files.flip(files.open(), 500), QUARANTINED),
-                new Row(
-                        "a hole in a closed segment",
-                        files -> files.zero(
-                                files.closed(1),
-                                files.entryEnds(files.closed(1)).get(3),
-                                700),
-                        QUARANTINED),
-                new Row("a length that stays inside", files -> files.addToLength(files.closed(1), 5, -1), QUARANTINED),
-                new Row(
-                        "open segment truncated inside an entry",
-                        files -> files.truncate(
-                                files.open(), files.entryEnds(files.open()).get(9) + 7),
-                        QUARANTINED),
-                new Row(
-                        "open segment truncated between entries",
-                        files -> files.truncate(
-                                files.open(), files.entryEnds(files.open()).get(9)),
-                        QUARANTINED,
-                        INTACT),
-                new Row(
-                        "tail of the open segment zeroed",
-                        files -> files.zero(
-                                files.open(), files.entryEnds(files.open()).get(9), 1 << 20),
-                        QUARANTINED,
-                        INTACT),
-                new Row(
-                        "a length that runs past the file's end",
-                        files -> {
-                            files.truncate(files.open(), files.end(files.open()));
-                            files.addToLength(files.open(), RECORDS_PER_SESSION - 1, 100);
-                        },
-                        QUARANTINED),
-                new Row(
-                        "last closed segment truncated, open one missing",
-                        files -> {
-                            Files.delete(files.open());
-                            Path last = files.closed(SESSIONS - 2);
-                            files.truncate(last, files.entryEnds(last).get(9));
-                        },
-                        QUARANTINED),
-                new Row("open segment deleted", files -> Files.delete(files.open()), QUARANTINED, INTACT),
-                new Row("oldest segment deleted", files -> Files.delete(files.closed(0)), INTACT),
-                new Row("middle segment deleted", files -> Files.delete(files.closed(1)), INTACT),
-                new Row(
-                        "middle segment short",
-                        files -> files.truncate(
-                                files.closed(1),
-                                files.entryEnds(files.closed(1)).get(9)),
-                        QUARANTINED),
-                new Row("a torn entry after the last one", files -> files.appendTornEntry(), INTACT),
-                new Row("the next segment begun", files -> files.beginNextSegment(), INTACT),
+                new Row("one bit in the saved log", files -> files.flip(files.saved(), 500), QUARANTINED),
+                new Row("saved log truncated", files -> files.truncate(files.saved(), 500), QUARANTINED),
+                new Row("saved log deleted", files -> Files.delete(files.saved()), QUARANTINED),
+                new Row("one bit in a record's header", files -> files.flip(files.journal(), 20), QUARANTINED, INTACT),
+                new Row("a hole in the journal", files -> files.zero(files.journal(), 1_000, 700), QUARANTINED, INTACT),
+                new Row("journal truncated", files -> files.truncate(files.journal(), 1_000), QUARANTINED, INTACT),
+                new Row("journal deleted", files -> Files.delete(files.journal()), QUARANTINED, INTACT),
+                new Row("a torn batch after the last one", files -> files.appendTornBatch(), INTACT),
                 new Row("term raised in raft-meta", files -> files.setTerm(95), INTACT, QUARANTINED),
                 new Row("term lowered in raft-meta", files -> files.setTerm(1), QUARANTINED),
                 new Row("vote changed in raft-meta", files -> files.voteFor("n9"), INTACT, QUARANTINED),
@@ -192,14 +145,21 @@ class CorruptionTableTest {
                 new Row("half of the copy zeroed", files -> files.zero(files.copy(), 0, VoteBackup.SLOT_BYTES), INTACT),
                 new Row("the copy of raft-meta damaged", files -> files.zero(files.copy(), 0, 1 << 20), INTACT),
                 new Row("the copy of raft-meta deleted", files -> Files.delete(files.copy()), INTACT),
-                new Row("Raft log's directory empty", files -> files.clear(files.current()), QUARANTINED),
+                new Row("Ratis' directory empty", files -> files.clear(files.current()), INTACT),
                 new Row("Raft log's directory deleted", files -> files.delete(files.group()), QUARANTINED),
                 new Row("partition's directory deleted", files -> files.delete(files.partition()), QUARANTINED),
-                new Row("newest records cut", files -> files.truncate(files.records(), 200), QUARANTINED),
+                new Row("newest records cut", files -> files.truncate(files.records(), 200), INTACT, QUARANTINED),
+                new Row(
+                        "newest records cut, and the journal deleted",
+                        files -> {
+                            files.truncate(files.records(), 200);
+                            Files.delete(files.journal());
+                        },
+                        QUARANTINED),
                 new Row(
                         "one bit in the newest records",
                         files -> files.flip(files.records(), 200),
-                        QUARANTINED,
+                        INTACT,
                         FOUND_WHEN_READ),
                 new Row(
                         "the durable mark deleted",
@@ -213,7 +173,7 @@ class CorruptionTableTest {
                         "the durable mark damaged and the log torn",
                         files -> {
                             Files.write(files.partition().resolve(DurableMark.FILE), new byte[1024]);
-                            files.appendTornEntry();
+                            files.appendTornBatch();
                         },
                         QUARANTINED));
     }

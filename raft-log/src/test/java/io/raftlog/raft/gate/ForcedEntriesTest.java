@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaHistory;
@@ -58,8 +57,7 @@ class ForcedEntriesTest {
                 .addPeers(PeerIds.peer(new RaftMember(1, new NodeAddress("127.0.0.1", 1)))
                         .getRaftPeerProto());
         return ForcedEntries.plan(
-                new LocalDisk(),
-                RaftLogScanner.scan(LonePartition.raftLog(directory), EntryPosition.NONE, EntryCheck.NOTHING),
+                SyntheticRaftLog.scan(LonePartition.raftLog(directory), EntryPosition.NONE),
                 EntryPosition.NONE,
                 TERM,
                 List.of(LogEntryProto.newBuilder()

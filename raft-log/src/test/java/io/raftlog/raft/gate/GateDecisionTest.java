@@ -3,12 +3,10 @@ package io.raftlog.raft.gate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.LocalDisk;
-import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.Vote;
@@ -18,7 +16,6 @@ import io.raftlog.raft.workaround.VoteFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -40,7 +37,7 @@ class GateDecisionTest {
 
     private GateVerdict decide() throws IOException {
         return GateDecision.decide(
-                RaftLogScanner.scan(group, checkpoint, EntryCheck.NOTHING),
+                SyntheticRaftLog.scan(group, checkpoint),
                 new LogLowerBounds(mark, new MachineContent(checkpoint, seeded), stopped, copy, history));
     }
 
@@ -51,10 +48,10 @@ class GateDecisionTest {
     @Test
     void aNewReplicaOpens() throws IOException {
         copy = VoteBackup.read(new LocalDisk(), group);
-        assertThat(decide()).isEqualTo(new Open());
+        assertThat(repairs()).isEmpty();
 
         mark = NO_MARK;
-        assertThat(decide()).isEqualTo(new Open());
+        assertThat(repairs()).isEmpty();
     }
 
     @Test
@@ -83,14 +80,14 @@ class GateDecisionTest {
         mark = NO_MARK;
         new SyntheticRaftLog(group, 0, List.of(5, 5));
 
-        assertThat(decide()).isEqualTo(new Open());
+        assertThat(repairs()).isEmpty();
     }
 
     @Test
     void withoutAMarkATornTailIsQuarantined() throws IOException {
         mark = NO_MARK;
         var log = new SyntheticRaftLog(group, 0, List.of(5, 5));
-        tear(log, 9);
+        log.journaledAfter(0).damage(8);
 
         assertThat(reason(decide())).contains("no durable mark");
     }
@@ -98,19 +95,19 @@ class GateDecisionTest {
     @Test
     void aTornTailAfterTheMarkIsTruncated() throws IOException {
         var log = new SyntheticRaftLog(group, 0, List.of(5, 5));
-        tear(log, 9);
-        mark = new DurableMarkContent.At(new EntryPosition(2, 8));
+        log.journaledAfter(0).damage(8);
+        mark = new DurableMarkContent.At(new EntryPosition(2, 7));
 
-        assertThat(decide()).isInstanceOf(OpenAfterRepair.class);
+        assertThat(repairs()).isNotEmpty();
     }
 
     @Test
     void damageAtOrBeforeTheMarkIsDataLoss() throws IOException {
         var log = new SyntheticRaftLog(group, 0, List.of(5, 5));
-        tear(log, 9);
-        mark = new DurableMarkContent.At(new EntryPosition(2, 9));
+        log.journaledAfter(0).damage(8);
+        mark = new DurableMarkContent.At(new EntryPosition(2, 8));
 
-        assertThat(reason(decide())).contains("entry 8 of term 2").contains("entry 9 of term 2");
+        assertThat(reason(decide())).contains("entry 7 of term 2").contains("entry 8 of term 2");
     }
 
     @Test
@@ -130,7 +127,7 @@ class GateDecisionTest {
         assertThat(reason(decide())).contains("the checkpoint ends with entry 98");
 
         checkpoint = new EntryPosition(1, 99);
-        assertThat(decide()).isEqualTo(new Open());
+        assertThat(repairs()).isEmpty();
     }
 
     @Test
@@ -138,32 +135,68 @@ class GateDecisionTest {
         new SyntheticRaftLog(group, 0, List.of(5));
         checkpoint = new EntryPosition(1, 50);
         mark = new DurableMarkContent.At(new EntryPosition(1, 50));
-        assertThat(decide())
-                .isInstanceOfSatisfying(
-                        OpenAfterRepair.class,
-                        cut -> assertThat(cut.steps())
-                                .containsExactly(new RepairStep.Delete(group.resolve("current/log_inprogress_0"))));
+        assertContinuesEmptyAt(51);
 
         mark = new DurableMarkContent.At(new EntryPosition(1, 51));
         assertThat(reason(decide())).contains("ends with entry 50").contains("records entry 51");
     }
 
+    private void assertContinuesEmptyAt(long index) throws IOException {
+        assertThat(((Open) decide()).steps()).singleElement().isInstanceOfSatisfying(RepairStep.Save.class, save -> {
+            assertThat(save.log().startIndex()).isEqualTo(index);
+            assertThat(save.log().entries()).isEmpty();
+        });
+    }
+
+    @Test
+    void aMissingOrDamagedSavedLogIsQuarantined() throws IOException {
+        var log = new SyntheticRaftLog(group, 0, List.of(5));
+
+        Files.write(log.saved(), new byte[100]);
+        assertThat(reason(decide())).contains(log.saved() + " at byte 0");
+        Files.delete(log.saved());
+        assertThat(reason(decide())).contains(log.saved() + " is missing");
+    }
+
+    @Test
+    void theJournalsRecordsAreSavedWithoutAWarning() throws IOException {
+        var log = new SyntheticRaftLog(group, 0, List.of(5, 5)).journaledAfter(3);
+
+        assertThat(repairs()).isEmpty();
+        assertThat(((Open) decide()).steps())
+                .singleElement()
+                .isInstanceOfSatisfying(
+                        RepairStep.Save.class,
+                        save -> assertThat(save.log().entries()).isEqualTo(log.entries));
+    }
+
+    @Test
+    void aLostRecordIsDataLossEvenIfItsEntryWasNotKnownToBeCommitted() throws IOException {
+        new SyntheticRaftLog(group, 0, List.of(5)).journaledAfter(0).damage(4);
+        long id = SyntheticRaftLog.scan(group, checkpoint).log().id();
+
+        mark = new DurableMarkContent.At(EntryPosition.NONE, id, 5);
+        assertThat(reason(decide())).contains("ends with journal record 4").contains("has record 5");
+        mark = new DurableMarkContent.At(EntryPosition.NONE, id, 4);
+        assertThat(decide()).isInstanceOf(Open.class);
+        mark = new DurableMarkContent.At(EntryPosition.NONE, id + 1, 5);
+        assertThat(decide()).as("with the mark of another log").isInstanceOf(Open.class);
+    }
+
+    private List<String> repairs() throws IOException {
+        return ((Open) decide()).repairs();
+    }
+
     @Test
     void aSeedReplacesARaftLogThatEndsNoLater() throws IOException {
         var log = new SyntheticRaftLog(group, 0, List.of(5, 5));
-        tear(log, 7);
+        log.journaledAfter(0).damage(7);
         checkpoint = new EntryPosition(2, 9);
         mark = new DurableMarkContent.At(new EntryPosition(2, 6));
         assertThat(reason(decide())).contains("before the end of the checkpoint");
 
         seeded = true;
-        assertThat(decide())
-                .isInstanceOfSatisfying(
-                        OpenAfterRepair.class,
-                        cut -> assertThat(cut.steps())
-                                .containsExactlyInAnyOrder(
-                                        new RepairStep.Delete(log.files.get(0)),
-                                        new RepairStep.Delete(log.files.get(1))));
+        assertContinuesEmptyAt(10);
 
         mark = new DurableMarkContent.At(new EntryPosition(2, 10));
         assertThat(reason(decide())).contains("records entry 10");
@@ -177,7 +210,7 @@ class GateDecisionTest {
         assertThat(reason(decide())).contains("an entry that conflicts with entry 9 of term 3");
 
         seeded = true;
-        assertThat(decide()).isInstanceOf(OpenAfterRepair.class);
+        assertThat(repairs()).isNotEmpty();
     }
 
     @Test
@@ -185,36 +218,20 @@ class GateDecisionTest {
         var log = new SyntheticRaftLog(group, 100, List.of(5, 5));
         checkpoint = new EntryPosition(1, 99);
         seeded = true;
-        assertThat(decide()).isEqualTo(new Open());
+        assertThat(repairs()).isEmpty();
 
-        tear(log, 7);
+        log.journaledAfter(0).damage(7);
         mark = new DurableMarkContent.At(new EntryPosition(2, 107));
         assertThat(reason(decide())).contains("ends with entry 106").contains("records entry 107");
-    }
-
-    @Test
-    void leftoversOfAnInterruptedPurgeAreDeleted() throws IOException {
-        var log = new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
-        Files.delete(log.files.get(1));
-        checkpoint = new EntryPosition(2, 9);
-
-        assertThat(decide())
-                .isInstanceOfSatisfying(
-                        OpenAfterRepair.class,
-                        cut -> assertThat(cut.steps()).containsExactly(new RepairStep.Delete(log.files.get(0))));
-
-        checkpoint = new EntryPosition(2, 8);
-        mark = new DurableMarkContent.At(new EntryPosition(3, 14));
-        assertThat(reason(decide())).contains("where entry 5 must follow");
     }
 
     @Test
     void damageRightAfterACheckpointIsATornTail() throws IOException {
         var log = new SyntheticRaftLog(group, 100, List.of(5));
         checkpoint = new EntryPosition(1, 99);
-        tear(log, 0);
+        log.journaledAfter(0).damage(0);
 
-        assertThat(decide()).isInstanceOf(OpenAfterRepair.class);
+        assertThat(repairs()).isNotEmpty();
     }
 
     @Test
@@ -236,7 +253,7 @@ class GateDecisionTest {
         new SyntheticRaftLog(group, 0, List.of(5));
         int crc = VoteFiles.read(group.resolve("current")).crc();
         stopped = Optional.of(new CleanShutdown.GroupState(new EntryPosition(1, 4), crc));
-        assertThat(decide()).isEqualTo(new Open());
+        assertThat(repairs()).isEmpty();
 
         Files.writeString(group.resolve("current/raft-meta"), "term=1\nvotedFor=n2\n");
         assertThat(reason(decide())).contains("has changed since the node was stopped");
@@ -248,40 +265,5 @@ class GateDecisionTest {
             copy = saved;
             assertThat(reason(decide())).contains("has changed since the node was stopped");
         }
-    }
-
-    @Test
-    void aSegmentWhoseRenameWasLostIsRenamedAgain() throws IOException {
-        var log = new SyntheticRaftLog(group, 0, List.of(5, 5));
-        Path closed = log.files.get(0);
-        Files.move(closed, closed.resolveSibling("log_inprogress_0"));
-
-        assertThat(decide())
-                .isInstanceOfSatisfying(
-                        OpenAfterRepair.class,
-                        cut -> assertThat(cut.steps())
-                                .containsExactly(
-                                        new RepairStep.Rename(closed.resolveSibling("log_inprogress_0"), closed)));
-    }
-
-    @Test
-    void aNewSegmentMayBeEmptyOrHaveZeros() throws IOException {
-        new SyntheticRaftLog(group, 0, List.of(5));
-        Path current = group.resolve("current");
-        Files.move(current.resolve("log_inprogress_0"), current.resolve("log_0-4"));
-        for (byte[] beginning :
-                List.of(new byte[0], new byte[4096], "RaftL".getBytes(java.nio.charset.StandardCharsets.US_ASCII))) {
-            Files.write(current.resolve("log_inprogress_5"), beginning);
-
-            assertThat(decide()).isEqualTo(new Open());
-        }
-    }
-
-    /** Truncates the log in the middle of the given entry. */
-    private static void tear(SyntheticRaftLog log, int entry) throws IOException {
-        SyntheticRaftLog.Place place = log.places.get(entry);
-        byte[] bytes = Files.readAllBytes(place.file());
-        Arrays.fill(bytes, (place.from() + place.to()) / 2, bytes.length, (byte) 0);
-        Files.write(place.file(), bytes);
     }
 }

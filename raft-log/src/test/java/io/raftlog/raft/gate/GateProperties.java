@@ -4,13 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.ForwardingDisk;
-import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
-import io.raftlog.raft.gate.GateVerdict.Quarantine;
-import io.raftlog.raft.gate.SyntheticRaftLog.Place;
+import io.raftlog.raft.gate.GateVerdict.Open;
+import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.VoteBackupContent;
 import java.io.IOException;
@@ -25,11 +23,13 @@ import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * Tests that a Raft log admitted by the start gate has every entry up to the durable mark, however its files were
@@ -70,7 +70,7 @@ class GateProperties {
     }
 
     @Provide
-    Arbitrary<List<Integer>> segmentSizes() {
+    Arbitrary<List<Integer>> termSizes() {
         return Arbitraries.integers().between(1, 9).list().ofMinSize(1).ofMaxSize(4);
     }
 
@@ -90,84 +90,82 @@ class GateProperties {
 
     @Property(tries = 600)
     void anAdmittedLogHasEveryEntryUpToItsMark(
-            @ForAll("segmentSizes") List<Integer> sizes,
+            @ForAll("termSizes") List<Integer> sizes,
             @ForAll("mutations") List<Mutation> mutations,
+            @ForAll int savedSeed,
             @ForAll int markSeed)
             throws IOException {
         var log = new SyntheticRaftLog(group, 0, sizes);
-        List<String> before = SyntheticRaftLog.entries(group);
-        EntryPosition mark = mark(log, markSeed).entry();
+        log.journaledAfter(Math.floorMod(savedSeed, log.entries.size()));
+        EntryPosition mark = mark(log, markSeed);
 
         for (Mutation mutation : mutations) {
-            apply(mutation, log.files.get(mutation.file() % log.files.size()), 0);
+            apply(mutation, mutation.file() == 0 ? log.saved() : log.journal(), 0);
         }
-        GateVerdict verdict = examine(mark);
 
-        if (!(verdict instanceof Quarantine)) {
-            repair(verdict, Integer.MAX_VALUE);
-            List<String> after = SyntheticRaftLog.entries(group);
+        if (examine(mark) instanceof Open open) {
+            List<LogEntryProto> after = repair(open);
             assertThat(after).hasSizeGreaterThan((int) mark.index());
-            assertThat(before.subList(0, after.size())).isEqualTo(after);
-            assertThat(examine(mark)).isInstanceOf(GateVerdict.Open.class);
+            assertThat(log.entries.subList(0, after.size())).isEqualTo(after);
+            // A crash may come before the journal is deleted.
+            assertThat(examine(mark)).isEqualTo(new Open(List.of(), List.of()));
         }
     }
 
     @Property(tries = 600)
     void damageBeyondTheMarkNeverKeepsAReplicaFromOpening(
-            @ForAll("segmentSizes") List<Integer> sizes,
+            @ForAll("termSizes") List<Integer> sizes,
             @ForAll("mutations") List<Mutation> mutations,
             @ForAll int markSeed)
             throws IOException {
-        var log = new SyntheticRaftLog(group, 0, sizes);
-        Place mark = mark(log, markSeed);
-        int marked = log.files.indexOf(mark.file());
+        var log = new SyntheticRaftLog(group, 0, sizes).journaledAfter(0);
+        EntryPosition mark = mark(log, markSeed);
 
         for (Mutation mutation : mutations) {
-            int file = marked + mutation.file() % (log.files.size() - marked);
-            if (file > marked || mutation.kind() != Kind.DELETE) {
-                apply(mutation, log.files.get(file), file == marked ? mark.to() : 0);
+            if (mutation.kind() != Kind.DELETE) {
+                apply(mutation, log.journal(), log.recordEnds.get((int) mark.index()));
             }
         }
 
-        assertThat(examine(mark.entry())).isNotInstanceOf(Quarantine.class);
+        assertThat(examine(mark)).isInstanceOf(Open.class);
     }
 
-    @Property(tries = 300)
-    void aTruncationInterruptedByACrashIsCompletedByTheNextStart(
-            @ForAll("segmentSizes") List<Integer> sizes,
-            @ForAll("mutations") List<Mutation> mutations,
-            @ForAll int markSeed,
-            @ForAll("steps") int steps)
-            throws IOException {
-        var log = new SyntheticRaftLog(group, 0, sizes);
-        EntryPosition mark = mark(log, markSeed).entry();
-        for (Mutation mutation : mutations) {
-            apply(mutation, log.files.get(mutation.file() % log.files.size()), 0);
+    @Example
+    void damageAtAnyByteQuarantinesOrChangesNothing() throws IOException {
+        var log = new SyntheticRaftLog(group, 0, List.of(4, 4)).journaledAfter(0);
+        log.saveFirst(4);
+        int unchanged = 0;
+        for (Path file : List.of(log.saved(), log.journal())) {
+            byte[] intact = Files.readAllBytes(file);
+            for (int at = 0; at < intact.length; at++) {
+                byte[] damaged = intact.clone();
+                damaged[at] ^= (byte) (1 << at % Byte.SIZE);
+                Files.write(file, damaged);
+
+                if (examine(mark(log, 7)) instanceof Open) {
+                    assertThat(SyntheticRaftLog.scan(group, EntryPosition.NONE)
+                                    .log()
+                                    .entries())
+                            .isEqualTo(log.entries);
+                    unchanged++;
+                }
+            }
+            Files.write(file, intact);
         }
-        GateVerdict verdict = examine(mark);
-        List<String> good = SyntheticRaftLog.entries(group);
 
-        if (verdict instanceof OpenAfterRepair) {
-            repair(verdict, steps);
-            repair(examine(mark), Integer.MAX_VALUE);
-
-            assertThat(SyntheticRaftLog.entries(group)).isEqualTo(good);
-            assertThat(examine(mark)).isInstanceOf(GateVerdict.Open.class);
-        }
+        assertThat(unchanged)
+                .as("bytes of records that the saved log supersedes")
+                .isEqualTo(log.recordEnds.get(3));
     }
 
-    @Provide
-    Arbitrary<Integer> steps() {
-        return Arbitraries.integers().between(0, 4);
-    }
-
-    private static Place mark(SyntheticRaftLog log, int seed) {
-        return log.places.get(Math.floorMod(seed, log.places.size()));
+    private static EntryPosition mark(SyntheticRaftLog log, int seed) {
+        LogEntryProto entry = log.entries.get(Math.floorMod(seed, log.entries.size()));
+        return new EntryPosition(entry.getTerm(), entry.getIndex());
     }
 
     private GateVerdict examine(EntryPosition mark) throws IOException {
         return GateDecision.decide(
-                RaftLogScanner.scan(group, EntryPosition.NONE, EntryCheck.NOTHING),
+                SyntheticRaftLog.scan(group, EntryPosition.NONE),
                 new LogLowerBounds(
                         new DurableMarkContent.At(mark),
                         MachineContent.NOTHING,
@@ -176,13 +174,11 @@ class GateProperties {
                         ReplicaHistory.UNKNOWN));
     }
 
-    private static void repair(GateVerdict verdict, int steps) throws IOException {
-        if (verdict instanceof OpenAfterRepair cut) {
-            for (RepairStep step :
-                    cut.steps().subList(0, Math.min(steps, cut.steps().size()))) {
-                step.apply(DISK);
-            }
+    private List<LogEntryProto> repair(Open verdict) throws IOException {
+        for (RepairStep step : verdict.steps()) {
+            step.apply(DISK);
         }
+        return SavedLog.read(DISK, group).orElseThrow().entries();
     }
 
     /** @param from the position before which no byte is changed */

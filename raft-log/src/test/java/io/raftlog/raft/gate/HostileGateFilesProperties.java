@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.hostile.Garbled;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.NewerFormatException;
-import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.Vote;
 import io.raftlog.raft.workaround.VoteBackup;
@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.zip.CRC32C;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Example;
@@ -133,19 +134,20 @@ class HostileGateFilesProperties {
     }
 
     @Property
-    void aSegmentIsReadUpToTheFirstDamage(@ForAll("segments") byte[] bytes) {
-        var name = SegmentName.of("log_inprogress_0");
+    void anySavedLogWithAValidCrcIsReadOrReportedAsDamaged(@ForAll("savedLogs") byte[] bytes) throws IOException {
+        var crc = new CRC32C();
+        crc.update(bytes, 0, Math.max(0, bytes.length - Integer.BYTES));
+        if (bytes.length >= Integer.BYTES) {
+            ByteBuffer.wrap(bytes).putInt(bytes.length - Integer.BYTES, (int) crc.getValue());
+        }
+        Files.write(directory.resolve(SavedLog.FILE), bytes);
 
-        SegmentScan scan = new SegmentParser(
-                        name.orElseThrow(),
-                        Path.of("log_inprogress_0"),
-                        ByteBuffer.wrap(bytes),
-                        EntryPosition.NONE,
-                        EntryCheck.NOTHING,
-                        entry -> {})
-                .parse();
-
-        assertThat(scan).isNotNull();
+        try {
+            RaftLogScan scan = SyntheticRaftLog.scan(directory, EntryPosition.NONE);
+            assertThat(scan.saved().isPresent() || scan.damage().isPresent()).isTrue();
+        } catch (NewerFormatException refused) {
+            assertThat(refused).hasMessageContaining(SavedLog.FILE);
+        }
     }
 
     @Provide
@@ -198,14 +200,12 @@ class HostileGateFilesProperties {
     }
 
     @Provide
-    Arbitrary<byte[]> segments() throws IOException {
+    Arbitrary<byte[]> savedLogs() throws IOException {
         return Garbled.of(Arbitraries.of(List.of(written(at -> {
-            SyntheticRaftLog log = new SyntheticRaftLog(at, 0, List.of(6));
-            Path file = log.files.get(0);
-            Files.move(file, at.resolve("segment"));
+            new SyntheticRaftLog(at, 0, List.of(6));
             Files.delete(at.resolve("current/raft-meta"));
             Files.delete(at.resolve("current"));
-            return "segment";
+            return SavedLog.FILE;
         }))));
     }
 

@@ -160,8 +160,12 @@ final class LonePartition implements AutoCloseable {
 
     /** Waits until the durable mark has the last entry of the Raft log. */
     void awaitMark() {
-        await().untilAsserted(() -> assertThat(DurableMark.read(files(directory)))
-                .isEqualTo(new DurableMarkContent.At(RaftLogScanner.lastEntry(raftLog(directory), Long.MAX_VALUE))));
+        await().until(() -> Marks.indexIn(files(directory))
+                == Objects.requireNonNull(host)
+                        .position(ID.asUuid())
+                        .orElseThrow()
+                        .last()
+                        .index());
     }
 
     /** Copies a live replica's directory, which gives the state that a killed process would leave. */

@@ -1,17 +1,16 @@
 package io.raftlog.raft.gate;
 
 import io.raftlog.common.FileTree;
-import io.raftlog.raft.EntryCheck;
-import io.raftlog.raft.EntryPosition;
+import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.raft.journal.JournalFiles;
+import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.workaround.VoteBackup;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /** A replica's files, and ways to damage them. */
 record ReplicaFiles(Path directory) {
@@ -35,23 +34,24 @@ record ReplicaFiles(Path directory) {
         return group().resolve(VoteBackup.FILE);
     }
 
+    Path saved() {
+        return group().resolve(SavedLog.FILE);
+    }
+
+    /** The journal of a killed process. A clean stop leaves none, so the file is created if necessary. */
+    Path journal() throws IOException {
+        Path file = StartGate.journalsIn(directory.resolve("raft")).resolve("partitions.0");
+        return Files.exists(file) ? file : Files.write(file, new byte[4096]);
+    }
+
+    /** Appends a valid record after a missing one, as a torn write of the journal can leave it. */
+    void appendTornBatch() throws IOException {
+        SavedLog log = SavedLog.read(new LocalDisk(), group()).orElseThrow();
+        JournalFiles.append(journal(), log.id(), log.sequence() + 1_000, LogEntryProto.getDefaultInstance());
+    }
+
     Path partition() {
         return LonePartition.files(directory);
-    }
-
-    Path closed(int number) throws IOException {
-        return segments().get(number);
-    }
-
-    Path open() throws IOException {
-        List<Path> segments = segments();
-        return segments.get(segments.size() - 1);
-    }
-
-    private List<Path> segments() throws IOException {
-        return RaftLogScanner.scan(group(), EntryPosition.NONE, EntryCheck.NOTHING).segments().stream()
-                .map(SegmentScan::file)
-                .toList();
     }
 
     /** The file with the newest records. */
@@ -62,24 +62,6 @@ record ReplicaFiles(Path directory) {
                     .reduce((first, second) -> second)
                     .orElseThrow();
         }
-    }
-
-    /** End position of each entry of a segment. */
-    List<Integer> entryEnds(Path segment) throws IOException {
-        var bytes = ByteBuffer.wrap(Files.readAllBytes(segment)).position(8);
-        var ends = new ArrayList<Integer>();
-        while (bytes.hasRemaining() && bytes.get(bytes.position()) != 0) {
-            int low = bytes.get();
-            int length = low < 0 ? (low & 0x7f) | bytes.get() << 7 : low;
-            bytes.position(bytes.position() + length + Integer.BYTES);
-            ends.add(bytes.position());
-        }
-        return ends;
-    }
-
-    int end(Path segment) throws IOException {
-        List<Integer> ends = entryEnds(segment);
-        return ends.get(ends.size() - 1);
     }
 
     void flip(Path file, int position) throws IOException {
@@ -96,33 +78,6 @@ record ReplicaFiles(Path directory) {
 
     void truncate(Path file, int size) throws IOException {
         Files.write(file, Arrays.copyOf(Files.readAllBytes(file), size));
-    }
-
-    /**
-     * Corrupts the length field of an entry. The entries in these tests are shorter than 128 bytes, so the field is one
-     * byte.
-     */
-    void addToLength(Path file, int entry, int more) throws IOException {
-        int at = entryEnds(file).get(entry - 1);
-        byte[] bytes = Files.readAllBytes(file);
-        bytes[at] = (byte) Math.min(0x7f, bytes[at] + more);
-        Files.write(file, bytes);
-    }
-
-    /** Appends a partial entry, as a crash during a write leaves it in preallocated space. */
-    void appendTornEntry() throws IOException {
-        Path open = open();
-        int end = end(open);
-        byte[] bytes = Arrays.copyOf(Files.readAllBytes(open), end + 4096);
-        System.arraycopy(bytes, 8, bytes, end, 20);
-        Files.write(open, bytes);
-    }
-
-    /** Creates the next segment without renaming the open one, as a crash while rolling the log does. */
-    void beginNextSegment() throws IOException {
-        EntryPosition last = RaftLogScanner.lastEntry(group(), Long.MAX_VALUE);
-        truncate(open(), end(open()));
-        Files.write(current().resolve("log_inprogress_" + (last.index() + 1)), new byte[4096]);
     }
 
     void voteFor(String member) throws IOException {

@@ -12,6 +12,7 @@ import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.ReplicaHistory;
+import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.Vote;
 import io.raftlog.raft.workaround.VoteBackup;
@@ -22,11 +23,10 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -76,8 +76,7 @@ class StartGateTest {
 
     @Test
     void aQuarantinedGroupStaysQuarantinedUntilItIsDiscarded() throws IOException {
-        var log = new SyntheticRaftLog(log(), 0, List.of(3, 3));
-        Files.delete(log.files.get(0));
+        new SyntheticRaftLog(log(), 3, List.of(3, 3));
 
         assertThat(start().present()).containsExactly(GROUP);
         assertThat(admit(ReplicaHistory.UNKNOWN)).isEmpty();
@@ -115,7 +114,7 @@ class StartGateTest {
 
         start();
 
-        assertThat(raft).isEmptyDirectory();
+        assertThat(new LocalDisk().list(raft)).containsExactly("journal");
     }
 
     /**
@@ -126,11 +125,11 @@ class StartGateTest {
     @CsvSource({"n1, false", "n2, true"})
     void storedMembersMustAgreeWithTheEntryOfTheirIndex(String storedMember, boolean quarantined) throws IOException {
         var log = new SyntheticRaftLog(log(), 0, List.of(3));
-        byte[] entries = Arrays.copyOf(
-                Files.readAllBytes(log.files.get(0)), log.places.get(2).to());
-        Files.write(log.files.get(0), entries);
-        Files.write(log.files.get(0), SyntheticRaftLog.framed(configuration("n1")), StandardOpenOption.APPEND);
-        Files.write(log().resolve("current/raft-meta.conf"), configuration(storedMember));
+        log.entries.add(configuration("n1"));
+        log.saveFirst(4);
+        Files.write(
+                log().resolve("current/raft-meta.conf"),
+                configuration(storedMember).toByteArray());
 
         Optional<DurableMark> admitted = admit(ReplicaHistory.UNKNOWN);
 
@@ -142,14 +141,14 @@ class StartGateTest {
         }
     }
 
-    private static byte[] configuration(String member) {
+    private static LogEntryProto configuration(String member) {
         var entry = LogEntryProto.newBuilder().setTerm(1).setIndex(3);
         entry.getConfigurationEntryBuilder()
                 .addPeersBuilder()
                 .setId(ByteString.copyFromUtf8(member))
                 .setAddress("127.0.0.1:1")
                 .setStartupRole(RaftPeerRole.FOLLOWER);
-        return entry.build().toByteArray();
+        return entry.build();
     }
 
     @Test
@@ -183,29 +182,46 @@ class StartGateTest {
         var log = new SyntheticRaftLog(log(), 0, List.of(3, 3));
         start();
         admit(ReplicaHistory.UNKNOWN).orElseThrow().close();
-        gate.stopped(Map.of(GROUP, 5L));
+        gate.stopped(Set.of(GROUP));
         assertThat(raft.resolve("clean-shutdown")).exists();
 
         start();
         assertThat(raft.resolve("clean-shutdown")).doesNotExist();
-        Files.delete(log.files.get(1));
+        log.saveFirst(3);
         assertThat(admit(ReplicaHistory.UNKNOWN)).isEmpty();
 
         assertThat(gate.quarantined().get(GROUP)).contains("ends with entry 2").contains("clean shutdown");
     }
 
-    /** The node stopped after the later entries were written to the Raft log, but before their data was written. */
+    /** The node crashed after the later entries were journaled, but before their data was forced. */
     @Test
-    void entriesAfterTheRecordedEndOfACleanStopMayBeTruncated() throws IOException {
-        new SyntheticRaftLog(log(), 0, List.of(3, 3));
-        start();
-        admitWith(new FilesUpTo(5, raft.resolve("files")));
-        gate.stopped(Map.of(GROUP, 3L));
+    void entriesWithoutTheirDataAreDroppedAndNotReplayedAgain() throws IOException {
+        Path files = Files.createDirectories(raft.resolve("files"));
+        Marks.open(files).close();
+        var log = new SyntheticRaftLog(log(), 0, List.of(3, 3)).journaledAfter(1, StartGate.journalsIn(raft));
 
         start();
-        admitWith(new FilesUpTo(3, raft.resolve("files")));
+        admitWith(new FilesUpTo(3, files));
+        start();
+        admitWith(new FilesUpTo(5, files));
+        gate.finishRecovery();
 
-        assertThat(RaftLogScanner.lastEntry(log(), Long.MAX_VALUE)).isEqualTo(new EntryPosition(2, 3));
+        assertThat(SavedLog.read(new LocalDisk(), log()).orElseThrow().entries())
+                .isEqualTo(log.entries.subList(0, 4));
+        assertThat(StartGate.journalsIn(raft)).isEmptyDirectory();
+    }
+
+    @Test
+    void aNewReplicaIgnoresTheRecordsOfADeletedOne() throws IOException {
+        new SyntheticRaftLog(log(), 0, List.of(3)).journaledAfter(0, StartGate.journalsIn(raft));
+        gate.discard(GROUP);
+        admit(ReplicaHistory.NEW).orElseThrow().close();
+
+        start();
+        admit(ReplicaHistory.UNKNOWN).orElseThrow().close();
+
+        assertThat(SavedLog.read(new LocalDisk(), log()).orElseThrow().entries())
+                .isEmpty();
     }
 
     private void admitWith(ReplicaFiles files) throws IOException {
@@ -220,16 +236,6 @@ class StartGateTest {
         public Optional<String> problemWith(EntryPosition entry, ByteBuffer command, Depth depth) {
             return entry.index() <= last ? Optional.empty() : Optional.of("its data is missing");
         }
-    }
-
-    @Test
-    void aCleanStopRecordsTheTermOfTheLastEntryOnDisk() throws IOException {
-        var log = new SyntheticRaftLog(log(), 0, List.of(3, 3));
-
-        assertThat(log.places.stream().map(SyntheticRaftLog.Place::entry))
-                .allSatisfy(entry -> assertThat(RaftLogScanner.lastEntry(log(), entry.index()))
-                        .isEqualTo(entry));
-        assertThat(RaftLogScanner.lastEntry(log(), -1)).isEqualTo(EntryPosition.NONE);
     }
 
     @Test

@@ -1,90 +1,99 @@
 package io.raftlog.raft.gate;
 
+import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.ForwardingDisk;
 import io.raftlog.raft.EntryPosition;
-import java.io.ByteArrayOutputStream;
+import io.raftlog.raft.journal.JournalFiles;
+import io.raftlog.raft.journal.JournalRecovery;
+import io.raftlog.raft.journal.SavedLog;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
+import java.util.Map;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 
-/**
- * Writes Raft log files in Ratis' format without running Ratis. Each segment has its own term, and the last segment is
- * open.
- */
+/** Writes the files of a Raft log without running a replica. */
 final class SyntheticRaftLog {
-    private static final int PREALLOCATED = 64;
-
-    /** The position of an entry. */
-    record Place(EntryPosition entry, Path file, int from, int to) {}
+    private static final long ID = 35;
+    private static final Disk DISK = new ForwardingDisk();
 
     final Path group;
-    final List<Place> places = new ArrayList<>();
-    final List<Path> files = new ArrayList<>();
+    final List<LogEntryProto> entries = new ArrayList<>();
+    /** The end of each entry's record in the journal; 0 for a saved entry. */
+    final List<Integer> recordEnds = new ArrayList<>();
 
-    /** @param sizes number of entries in each segment */
+    private final long firstIndex;
+
+    /**
+     * Saves all entries.
+     *
+     * @param sizes number of entries in each term, from term 1 on
+     */
     SyntheticRaftLog(Path group, long firstIndex, List<Integer> sizes) throws IOException {
         this.group = group;
+        this.firstIndex = firstIndex;
+        for (int term = 1; term <= sizes.size(); term++) {
+            for (int i = 0; i < sizes.get(term - 1); i++) {
+                entries.add(entry(term, firstIndex + entries.size()));
+            }
+        }
         Path current = Files.createDirectories(group.resolve("current"));
-        long index = firstIndex;
-        for (int i = 0; i < sizes.size(); i++) {
-            boolean open = i == sizes.size() - 1;
-            String name = open ? "log_inprogress_" + index : "log_" + index + "-" + (index + sizes.get(i) - 1);
-            index = segment(current.resolve(name), i + 1, index, sizes.get(i), open ? PREALLOCATED : 0);
-        }
         Files.writeString(current.resolve("raft-meta"), "term=" + sizes.size() + "\nvotedFor=n1\n");
+        saveFirst(entries.size());
     }
 
-    private long segment(Path file, long term, long first, int count, int zeros) throws IOException {
-        var bytes = new ByteArrayOutputStream();
-        bytes.writeBytes("RaftLog1".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
-        for (int i = 0; i < count; i++) {
-            int from = bytes.size();
-            var id = new EntryPosition(term, first + i);
-            bytes.writeBytes(framed(entry(id)));
-            places.add(new Place(id, file, from, bytes.size()));
+    /** Saves only this many entries. */
+    void saveFirst(int count) throws IOException {
+        new SavedLog(ID, count, firstIndex, entries.subList(0, count)).write(DISK, group);
+    }
+
+    /** Saves only this many entries, and writes the others to a journal in the group's directory. */
+    SyntheticRaftLog journaledAfter(int saved) throws IOException {
+        return journaledAfter(saved, Files.createDirectories(group.resolve("journal")));
+    }
+
+    SyntheticRaftLog journaledAfter(int saved, Path journals) throws IOException {
+        saveFirst(saved);
+        for (int i = 0; i < entries.size(); i++) {
+            recordEnds.add(i < saved ? 0 : JournalFiles.append(journals.resolve("test.0"), ID, i + 1L, entries.get(i)));
         }
-        bytes.writeBytes(new byte[zeros]);
-        Files.write(file, bytes.toByteArray());
-        files.add(file);
-        return first + count;
+        return this;
     }
 
-    private static byte[] entry(EntryPosition id) {
+    Path saved() {
+        return group.resolve(SavedLog.FILE);
+    }
+
+    Path journal() {
+        return group.resolve("journal/test.0");
+    }
+
+    /** Damages the record of the entry at this place in the log. */
+    void damage(int entry) throws IOException {
+        byte[] bytes = Files.readAllBytes(journal());
+        bytes[recordEnds.get(entry) - 1] ^= 1;
+        Files.write(journal(), bytes);
+    }
+
+    private static LogEntryProto entry(long term, long index) {
         return LogEntryProto.newBuilder()
-                .setTerm(id.term())
-                .setIndex(id.index())
+                .setTerm(term)
+                .setIndex(index)
                 .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
-                        .setLogData(ByteString.copyFrom(new byte[(int) (id.index() % 7) * 30])))
-                .build()
-                .toByteArray();
+                        .setLogData(ByteString.copyFrom(new byte[(int) (index % 7) * 10])))
+                .build();
     }
 
-    static byte[] framed(byte[] entry) throws IOException {
-        int lengthBytes = CodedOutputStream.computeUInt32SizeNoTag(entry.length);
-        var buffer = ByteBuffer.allocate(lengthBytes + entry.length + Integer.BYTES);
-        var out = CodedOutputStream.newInstance(buffer.array());
-        out.writeUInt32NoTag(entry.length);
-        out.flush();
-        buffer.position(lengthBytes).put(entry);
-        var crc = new CRC32C();
-        crc.update(buffer.array(), 0, buffer.position());
-        return buffer.putInt((int) crc.getValue()).array();
-    }
-
-    /** Every valid entry, with its command. */
-    static List<String> entries(Path group) throws IOException {
-        var entries = new ArrayList<String>();
-        RaftLogScanner.scan(group, EntryPosition.NONE, (entry, command) -> {
-            entries.add(entry + " with " + command.remaining() + " bytes");
-            return java.util.Optional.empty();
-        });
-        return entries;
+    /** Scans a group's directory, with the journal that is in it, if any. */
+    static RaftLogScan scan(Path group, EntryPosition checkpoint) throws IOException {
+        var journal = new JournalRecovery(DISK, group.resolve("journal"));
+        if (Files.isDirectory(group.resolve("journal"))) {
+            journal.read(Map.of(ID, 0L));
+        }
+        return RaftLogScan.of(DISK, group, journal, () -> group, checkpoint.index(), Long.MAX_VALUE);
     }
 }

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.ForwardingDisk;
-import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
+import io.raftlog.raft.gate.GateVerdict.Open;
+import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.workaround.Vote;
 import io.raftlog.raft.workaround.VoteBackup;
 import io.raftlog.raft.workaround.VoteBackupContent;
@@ -66,6 +66,7 @@ class VoteBackupProperties {
     @BeforeTry
     void makeDirectory() throws IOException {
         group = Files.createTempDirectory("votes");
+        SavedLog.empty().write(DISK, group);
     }
 
     @AfterTry
@@ -179,7 +180,7 @@ class VoteBackupProperties {
      */
     private Optional<Vote> start(EntryPosition last) throws IOException {
         GateVerdict verdict = GateDecision.decide(
-                RaftLogScanner.scan(group, last, EntryCheck.NOTHING),
+                SyntheticRaftLog.scan(group, last),
                 new LogLowerBounds(
                         new DurableMarkContent.At(last),
                         new MachineContent(last, false),
@@ -192,7 +193,7 @@ class VoteBackupProperties {
             assertThat(whole).as("quarantined although the backup is intact").isFalse();
             return Optional.empty();
         }
-        if (verdict instanceof OpenAfterRepair cut) {
+        if (verdict instanceof Open cut) {
             for (RepairStep step : cut.steps()) {
                 step.apply(DISK);
             }

@@ -3,12 +3,10 @@ package io.raftlog.raft.gate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.LocalDisk;
-import io.raftlog.raft.EntryCheck;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
-import io.raftlog.raft.gate.GateVerdict.OpenAfterRepair;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.workaround.SavedVote;
 import io.raftlog.raft.workaround.Vote;
@@ -38,8 +36,12 @@ class VoteRepairTest {
 
     private GateVerdict decide() throws IOException {
         return GateDecision.decide(
-                RaftLogScanner.scan(group, restored.last(), EntryCheck.NOTHING),
+                SyntheticRaftLog.scan(group, restored.last()),
                 new LogLowerBounds(mark, restored, Optional.empty(), backup, ReplicaHistory.UNKNOWN));
+    }
+
+    private List<String> repairs() throws IOException {
+        return ((Open) decide()).repairs();
     }
 
     private static String reason(GateVerdict verdict) {
@@ -64,12 +66,12 @@ class VoteRepairTest {
         var voted = new SavedVote(new Vote(7, "n2"), Optional.empty(), false);
 
         backup = new VoteBackupContent.Of(voted, Optional.empty());
-        assertThat(decide()).isInstanceOf(OpenAfterRepair.class);
+        assertThat(repairs()).isNotEmpty();
         backup = new VoteBackupContent.Of(voted, Optional.of("one half of it is damaged"));
         assertThat(reason(decide())).contains("raft-meta is missing").contains("one half of it is damaged");
         // A crash has torn the first write of the backup.
         backup = new VoteBackupContent.Of(SavedVote.NOTHING, Optional.of("one half of it is damaged"));
-        assertThat(decide()).isInstanceOf(Open.class);
+        assertThat(repairs()).isEmpty();
     }
 
     @Test
@@ -135,7 +137,7 @@ class VoteRepairTest {
 
         Files.delete(VoteFiles.vote(current()));
         backUp(Vote.NONE);
-        assertThat(decide()).isEqualTo(new Open());
+        assertThat(repairs()).isEmpty();
     }
 
     /** Ratis may write a second vote in a term, but that vote is never sent. */
@@ -162,7 +164,7 @@ class VoteRepairTest {
             for (String valid : List.of("term=4\nvotedFor=n2\n", "term=4\nvotedFor=n3\n")) {
                 Files.writeString(VoteFiles.vote(current()), valid);
                 backup = reading;
-                var cut = (OpenAfterRepair) decide();
+                var cut = (Open) decide();
                 backUp(new Vote(5, ""));
                 for (RepairStep step : cut.steps()) {
                     step.apply(new LocalDisk());
@@ -186,11 +188,11 @@ class VoteRepairTest {
 
         for (String valid : List.of("term=4\nvotedFor=n2\n", "term=5\nvotedFor=\n")) {
             Files.writeString(votes, valid);
-            assertThat(decide()).isEqualTo(new Open());
+            assertThat(repairs()).isEmpty();
         }
         backUp(new Vote(4, ""));
         Files.writeString(votes, "term=4\nvotedFor=n3\n");
-        assertThat(decide()).isEqualTo(new Open());
+        assertThat(repairs()).isEmpty();
     }
 
     @Test
@@ -237,12 +239,12 @@ class VoteRepairTest {
     }
 
     private void repair() throws IOException {
-        if (decide() instanceof OpenAfterRepair cut) {
+        if (decide() instanceof Open cut) {
             for (RepairStep step : cut.steps()) {
                 step.apply(new LocalDisk());
             }
         }
-        assertThat(decide()).isEqualTo(new Open());
+        assertThat(repairs()).isEmpty();
     }
 
     private Vote voteAfterRepair() throws IOException {

@@ -7,8 +7,7 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.ReplicatedStateMachine;
-import io.raftlog.raft.gate.StartGate;
-import io.raftlog.raft.ratis.GroupProperties;
+import io.raftlog.raft.journal.Journal;
 import io.raftlog.raft.transport.PeerTransport;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -49,7 +48,7 @@ class EntrySizesTest {
 
     @Test
     void aStateMachineWhoseLongestCommandFillsAnEntryIsNotOpened() {
-        int filled = StartGate.MAX_ENTRY_BYTES - GroupProperties.ENTRY_OVERHEAD_BYTES;
+        int filled = Journal.MAX_ENTRY_BYTES - Journal.ENTRY_OVERHEAD_BYTES;
         assertThatCode(() -> EntrySizes.check(machine(filled), properties)).doesNotThrowAnyException();
 
         assertThatThrownBy(() -> EntrySizes.check(machine(filled + 1), properties))

@@ -17,8 +17,6 @@ import io.raftlog.raft.ReplicaPosition;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
-import java.lang.management.BufferPoolMXBean;
-import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.ByteBuffer;
@@ -248,22 +246,18 @@ class RaftHostTest {
         return host.submit(GROUP, members, ByteBuffer.allocate(bytes), DEADLINE);
     }
 
-    /** A node may have a thousand replicas, most of them idle. */
+    /** A node may have thousands of replicas, most of them idle. */
     @Test
-    void anIdleGroupNeedsNoDirectMemory() throws Exception {
+    void aGroupHasNoThreadForItsRaftLog() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(3).subList(0, 1);
-        int longest = 1 << 20;
-        try (RaftHost host = start(members.get(0), NEVER, groupId -> new Echo(longest))) {
+        try (RaftHost host = start(members.get(0))) {
             host.addGroup(GROUP, members);
-            assertThat(submit(host, members, longest)).succeedsWithin(DEADLINE);
-            long before = directMemory();
-            for (int i = 1; i <= 8; i++) {
-                host.addGroup(new UUID(17, 42 + i), members);
-            }
+            assertThat(submit(host, members, 3)).succeedsWithin(DEADLINE);
 
-            // Allow some growth, because the threads of the new groups keep direct buffers of their own.
-            await().until(() -> directMemory() - before < longest);
-            assertThat(submit(host, members, longest)).succeedsWithin(DEADLINE);
+            assertThat(Thread.getAllStackTraces().keySet().stream().map(Thread::getName))
+                    .filteredOn(name -> name.startsWith("n1@" + RaftGroupId.valueOf(GROUP)))
+                    .isNotEmpty()
+                    .noneMatch(name -> name.contains("RaftLog") || name.contains("cacheEviction"));
         }
     }
 
@@ -273,13 +267,6 @@ class RaftHostTest {
         public ByteBuffer apply(EntryPosition position, ByteBuffer command) {
             return command.duplicate();
         }
-    }
-
-    private static long directMemory() {
-        return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                .filter(pool -> pool.getName().equals("direct"))
-                .mapToLong(BufferPoolMXBean::getMemoryUsed)
-                .sum();
     }
 
     @Slow("waits for fifty transfers to time out")

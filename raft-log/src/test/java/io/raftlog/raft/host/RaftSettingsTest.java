@@ -17,22 +17,6 @@ class RaftSettingsTest {
             }));
 
     @Test
-    void anEntryCountsOnlyOnceItIsForced() {
-        assertThat(RaftServerConfigKeys.Log.asyncFlushEnabled(properties))
-                .as("asynchronous flush")
-                .isFalse();
-        assertThat(RaftServerConfigKeys.Log.unsafeFlushEnabled(properties))
-                .as("unsafe flush")
-                .isFalse();
-    }
-
-    @Test
-    void aDamagedLogIsNotAcceptedAsAShorterOne() {
-        assertThat(RaftServerConfigKeys.Log.corruptionPolicy(properties))
-                .isEqualTo(RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
-    }
-
-    @Test
     void aReadConfirmsLeadershipWithAMajority() {
         assertThat(RaftServerConfigKeys.Read.option(properties))
                 .isEqualTo(RaftServerConfigKeys.Read.Option.LINEARIZABLE);

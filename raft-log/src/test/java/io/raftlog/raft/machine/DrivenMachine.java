@@ -1,9 +1,13 @@
 package io.raftlog.raft.machine;
 
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.checkpoint.Checkpointer;
 import io.raftlog.raft.gate.Marks;
+import io.raftlog.raft.journal.Journal;
+import io.raftlog.raft.journal.ReplicaLog;
+import io.raftlog.raft.journal.SavedLog;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -63,14 +67,19 @@ final class DrivenMachine {
         FailStop none = (reason, cause) -> {
             throw new AssertionError(reason, cause);
         };
+        Path root = storage.getStorageDir().getRoot().toPath();
+        SavedLog.empty().write(new LocalDisk(), root);
+        var threads = new Journal.Threads(Runnable::run, Runnable::run, Runnable::run);
+        var journal = new Journal(new LocalDisk(), root.resolve("journal"), 1 << 20, threads, none);
         ratis = new RatisLogBackedStateMachine(
                 machine,
-                Marks.open(storage.getStorageDir().getRoot().toPath()),
+                Marks.open(root),
+                (data, unused) -> ReplicaLog.open(new LocalDisk(), root, journal, data),
                 none,
                 () -> false,
                 checkpointer,
                 () -> 1,
-                new RatisLogBackedStateMachine.Shared(Runnable::run, Runnable::run, unreplicated));
+                new RatisLogBackedStateMachine.Shared(Runnable::run, unreplicated));
         ratis.initialize(server, groupId, storage);
     }
 
@@ -136,7 +145,7 @@ final class DrivenMachine {
 
     private RaftLog log() {
         return stub(RaftLog.class, (proxy, method, args) -> switch (method.getName()) {
-            case "getStartIndex" -> 0L;
+            case "getStartIndex" -> RaftLog.INVALID_LOG_INDEX;
             case "get" -> null;
             case "getTermIndex" ->
                 (long) args[0] <= lastInLog.getIndex() ? TermIndex.valueOf(lastInLog.getTerm(), (long) args[0]) : null;

@@ -48,7 +48,7 @@ class RatisLogBackedStateMachineTest {
         machine.write(5, OLD);
         var slow = new CompletableFuture<Void>();
         files.duringFlush = slow::join;
-        CompletableFuture<Void> flush = CompletableFuture.runAsync(() -> machine.ratis.flush(5));
+        CompletableFuture<Void> flush = CompletableFuture.runAsync(() -> machine.ratis.writeData(5));
         files.flushing.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
 
         machine.ratis.truncate(5);
@@ -68,10 +68,10 @@ class RatisLogBackedStateMachineTest {
             machine.ratis.truncate(5);
             machine.write(5, NEW);
         };
-        machine.ratis.flush(5);
+        machine.ratis.writeData(5);
         files.duringFlush = () -> {};
 
-        machine.ratis.flush(5);
+        machine.ratis.writeData(5);
 
         assertThat(machine.read(5)).isCompletedWithValue(FROM_DISK);
         assertThat(unreplicated).hasValue(0);
@@ -87,7 +87,7 @@ class RatisLogBackedStateMachineTest {
         machine.write(5, NEW);
         files.onDisk = 4;
 
-        machine.ratis.flush(5);
+        machine.ratis.writeData(5);
 
         assertThat(machine.read(5)).isCompletedWithValue(NEW);
     }
@@ -113,7 +113,7 @@ class RatisLogBackedStateMachineTest {
             accept(machine, index, NEW);
         }
         machine.write(9, NEW);
-        machine.ratis.flush(9);
+        machine.ratis.writeData(9);
 
         checkpointer.runChecks();
         assertThat(unreplicated).hasValue(6L * NEW.size());
@@ -184,7 +184,7 @@ class RatisLogBackedStateMachineTest {
 
     private static void accept(DrivenMachine machine, long index, ByteString data) {
         machine.write(index, data);
-        machine.ratis.flush(index);
+        machine.ratis.writeData(index);
         machine.apply(index);
     }
 

@@ -17,8 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 class RatisErrorsTest {
-    private static final Logger RATIS =
-            LoggerFactory.getLogger("org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream");
+    private static final Logger RATIS = LoggerFactory.getLogger(RaftStorage.class);
     private final IOException forceFailed = new IOException("Input/output error");
 
     private final List<String> halts = new ArrayList<>();
@@ -33,13 +32,6 @@ class RatisErrorsTest {
     @AfterEach
     void stop() throws Exception {
         errors.close();
-    }
-
-    @Test
-    void aForceThatFailedWhileRatisClosedAFileHalts() throws Exception {
-        logOn("n2@group-1-SegmentedRaftLogWorker", "Failed to flush log_inprogress_0");
-
-        assertThat(halts).containsExactly("Ratis lost a write: Failed to flush log_inprogress_0: " + forceFailed);
     }
 
     @Test
@@ -101,7 +93,7 @@ class RatisErrorsTest {
 
     @Test
     void errorsOfOtherServersInThisProcessAreIgnored() throws Exception {
-        logOn("n21@group-1-SegmentedRaftLogWorker", "Failed to flush log_inprogress_0");
+        logOn("n21@group-1-StateMachineUpdater", "Failed writing configuration");
 
         assertThat(halts).isEmpty();
     }
@@ -110,7 +102,7 @@ class RatisErrorsTest {
     void aFailedWriteOfAClosingServerIsIgnored() throws Exception {
         closes.expectAll();
 
-        logOn("n2@group-1-SegmentedRaftLogWorker", "Failed to flush log_inprogress_0");
+        logOn("n2@group-1-StateMachineUpdater", "Failed writing configuration");
 
         assertThat(halts).isEmpty();
     }
@@ -119,7 +111,7 @@ class RatisErrorsTest {
     void afterClosingNoErrorIsHandled() throws Exception {
         errors.close();
 
-        logOn("n2@group-1-SegmentedRaftLogWorker", "Failed to flush log_inprogress_0");
+        logOn("n2@group-1-StateMachineUpdater", "Failed writing configuration");
 
         assertThat(halts).isEmpty();
     }

@@ -3,27 +3,11 @@ package io.raftlog.raft.machine;
 import io.raftlog.raft.transport.PeerTransport;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerConfigKeys;
 
 /** Injected bugs in the integration with Ratis. */
 public final class RaftBugs {
     private RaftBugs() {}
-
-    public static void asyncFlush(RaftProperties properties, boolean wanted) {
-        RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, !wanted);
-    }
-
-    public static void unsafeFlush(RaftProperties properties, boolean wanted) {
-        RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, !wanted);
-    }
-
-    /** Reports a flush as complete when it has only begun. */
-    public static CompletableFuture<Void> begun(DataFlusher flusher, Runnable flush) {
-        flusher.run(flush);
-        return CompletableFuture.completedFuture(null);
-    }
 
     /** Skips the leadership check and relies on Ratis, which confirms its leadership only once per commit index. */
     public static CompletableFuture<Void> unconfirmed(PeerTransport transport, RaftServer.Division division) {

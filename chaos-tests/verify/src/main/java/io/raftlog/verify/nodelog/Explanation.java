@@ -35,8 +35,8 @@ enum Explanation {
     /** A file was damaged while the node was down. The node quarantines the replica until it is rebuilt. */
     DAMAGE_FOUND_AT_START(
             "io.raftlog.raft.gate.StartGate",
-            "Raft group \\S+ is quarantined: (the Raft log in \\S+ ends with entry .*|\\S+\\.log at byte \\d+: .*"
-                    + "|in \\S+, log_\\S+ at byte \\d+: .*; the damage lies before the end of the checkpoint)",
+            "Raft group \\S+ is quarantined: (the Raft log in \\S+ ends with .*|\\S+\\.(log|entries) at byte \\d+: .*"
+                    + "|in \\S+, \\S+ at byte \\d+: .*; the damage lies before the end of the checkpoint)",
             "",
             "",
             Cause.DAMAGED_FILE),

@@ -48,8 +48,8 @@ class NodeLogCheckerTest {
             """),
             entry(Explanation.DAMAGE_FOUND_AT_START, """
             2026-11-21T03:41:40.672Z ERROR [main] i.raftlog.raft.gate.StartGate: Raft group 75bd87bc-1302-4180-b92d-68f000000003 \
-            is quarantined: the Raft log in /n/data/raft/75bd87bc-1302-4180-b92d-68f000000003/current ends with entry 10849 of \
-            term 20 (log_10306-10791 at byte 22122: an entry has a wrong CRC), but the durable mark records entry 11329 of term 23
+            is quarantined: the Raft log in /n/data/raft/75bd87bc-1302-4180-b92d-68f000000003 ends with entry 10849 of \
+            term 20 (no damage seen), but the durable mark records entry 11329 of term 23
             """),
             entry(Explanation.VOTE_NOT_WRITTEN_TO_A_FULL_DISK, """
             2026-11-21T03:41:38.456Z ERROR [n1@group-E71C00000003-LeaderElection5] o.a.r.s.impl.LeaderElection: \
@@ -186,13 +186,13 @@ class NodeLogCheckerTest {
         assertThat(checker().explanation(record)).isEmpty();
     }
 
-    /** The Raft log file was truncated, and lost entries that the checkpoint covers. */
+    /** The journal was damaged, and lost entries that the checkpoint covers. */
     @Test
     void damageBelowTheCheckpointIsExplained() {
         LogRecord record = only("""
             2026-11-21T03:41:40.672Z ERROR [main] i.raftlog.raft.gate.StartGate: Raft group 224bf13e-81d2-498c-9e64-c1d200000003 \
-            is quarantined: in /n/data/raft/224bf13e-81d2-498c-9e64-c1d200000003/current, log_inprogress_1433 at byte 23978: an \
-            entry of 91 bytes reaches beyond the file's end; the damage lies before the end of the checkpoint
+            is quarantined: in /n/data/raft/224bf13e-81d2-498c-9e64-c1d200000003, /n/data/raft/journal/partitions.0 at byte 23978: \
+            record 1436 of the log does not continue record 1433; the damage lies before the end of the checkpoint
             """);
 
         assertThat(checker(FaultKind.TRUNCATE).explanation(record)).contains(Explanation.DAMAGE_FOUND_AT_START);

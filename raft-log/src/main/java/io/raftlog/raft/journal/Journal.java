@@ -1,0 +1,247 @@
+package io.raftlog.raft.journal;
+
+import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.DiskFile;
+import io.raftlog.raft.FailStop;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A write-ahead log that many {@linkplain ReplicaLog Raft logs} share. The writer takes all waiting appends, writes them
+ * once and forces them once (group commit). It never waits for more.
+ *
+ * <p>Small entry data is copied into the journal, so the state machine's files need no force. Large data is forced in
+ * those files instead, in parallel with the journal, and only its own group waits for that.
+ *
+ * <p>Two files are written in turn, each from its start, so that a force rarely changes a file's size. A full file is
+ * <em>released</em> by saving every log that has records in it. Its records then do no harm, because recovery skips
+ * what a saved log supersedes. While the other file is not released, the active one grows, but takes no entry data.
+ *
+ * <p>Thread-safe. Any failure halts the node and fails all later appends, because a failed fsync must not be retried.
+ */
+public final class Journal implements AutoCloseable {
+    /** The maximum size of an entry without its data. */
+    public static final int MAX_ENTRY_BYTES = 2 << 20;
+    /** An upper bound for the bytes that Ratis adds to a command: term, index and request metadata. */
+    public static final int ENTRY_OVERHEAD_BYTES = 4 << 10;
+    /** The largest entry data that is journaled. Above it, writing the data twice costs more than a second fsync. */
+    public static final int MAX_DATA_BYTES = 128 << 10;
+
+    /** A batch ends at this size, which bounds how long its first append waits for the others. */
+    private static final int MAX_BATCH_BYTES = 4 << 20;
+
+    /**
+     * @param writer writes the batches; it gets one task at a time
+     * @param forces writes and forces the entry data that is not journaled
+     * @param saves saves the logs of a full file
+     */
+    public record Threads(Executor writer, Executor forces, Executor saves) {}
+
+    /** One of the two files. It is created with its first batch. */
+    private static final class JournalFile {
+        final Path path;
+        /** The logs that have records in this file, each with the completion of its last one. */
+        final Map<ReplicaLog, CompletableFuture<Long>> logs = new ConcurrentHashMap<>();
+
+        volatile @Nullable DiskFile file;
+        long position;
+
+        JournalFile(Path path) {
+            this.path = path;
+        }
+    }
+
+    private final Disk disk;
+    private final Path directory;
+    private final long fileBytes;
+    private final Threads threads;
+    private final FailStop failStop;
+    private final List<JournalFile> files;
+
+    /** Whether the journal has failed or is closed. */
+    private final AtomicBoolean stopped = new AtomicBoolean();
+    /** Guarded by this, as is {@link #writing}. */
+    private final ArrayDeque<Append> queue = new ArrayDeque<>();
+
+    private boolean writing;
+
+    /** The index of the active file. Used only by the writer, as is {@link #release}. */
+    private int active;
+    /** The release of the other file. */
+    private CompletableFuture<Void> release = CompletableFuture.completedFuture(null);
+
+    /**
+     * @param prefix the path of both files, without their number. {@link JournalRecovery#finish} must have deleted them
+     * @param fileBytes the size at which a file is full
+     */
+    public Journal(Disk disk, Path prefix, long fileBytes, Threads threads, FailStop failStop) {
+        this.disk = disk;
+        this.directory = Objects.requireNonNull(prefix.getParent());
+        this.fileBytes = fileBytes;
+        this.threads = threads;
+        this.failStop = failStop;
+        this.files = List.of(new JournalFile(Path.of(prefix + ".0")), new JournalFile(Path.of(prefix + ".1")));
+    }
+
+    /** Queues an append. Does not block. Returns false if the journal has failed or is closed. */
+    synchronized boolean offer(Append append) {
+        if (stopped.get()) {
+            return false;
+        }
+        queue.add(append);
+        scheduleWriter();
+        return true;
+    }
+
+    private void scheduleWriter() {
+        if (!writing && !queue.isEmpty()) {
+            writing = true;
+            threads.writer().execute(this::writeNextBatch);
+        }
+    }
+
+    private void writeNextBatch() {
+        List<Append> batch = takeBatch();
+        try {
+            if (stopped.get()) {
+                throw new IOException("the journal has failed or is closed");
+            }
+            write(batch);
+        } catch (Throwable e) {
+            fail(e, batch);
+        }
+        synchronized (this) {
+            writing = false;
+            scheduleWriter();
+        }
+    }
+
+    private synchronized List<Append> takeBatch() {
+        var batch = new ArrayList<Append>();
+        for (long bytes = 0; bytes < MAX_BATCH_BYTES && !queue.isEmpty(); ) {
+            Append next = queue.remove();
+            batch.add(next);
+            bytes += next.entry().getSerializedSize() + Math.min(next.data().size(), MAX_DATA_BYTES);
+        }
+        return batch;
+    }
+
+    private void write(List<Append> batch) throws IOException {
+        JournalFile target = activeFile();
+        int maxDataBytes = target.position < fileBytes ? MAX_DATA_BYTES : 0;
+        var records = new ArrayList<ByteBuffer>();
+        var byLog = new LinkedHashMap<ReplicaLog, List<Append>>();
+        for (Append append : batch) {
+            ByteString data = append.data().size() <= maxDataBytes ? append.data() : ByteString.EMPTY;
+            records.addAll(RecordHeader.encode(
+                    append.log().id(), append.sequence(), append.entry().toByteArray(), data));
+            byLog.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(append);
+            target.logs.put(append.log(), append.flushed());
+        }
+        byLog.forEach((log, appends) -> log.writeData(appends, maxDataBytes, threads.forces()));
+        appendAndForce(target, records);
+        byLog.forEach((log, appends) -> log.journaled(appends.get(appends.size() - 1)));
+    }
+
+    /** Returns the file for the next batch. Changes files if the active one is full and the other one is released. */
+    private JournalFile activeFile() {
+        JournalFile full = files.get(active);
+        if (full.position >= fileBytes && isReleased()) {
+            release = release(full);
+            active = 1 - active;
+            files.get(active).position = 0;
+        }
+        return files.get(active);
+    }
+
+    private boolean isReleased() {
+        return release.isDone() && !release.isCompletedExceptionally();
+    }
+
+    private CompletableFuture<Void> release(JournalFile full) {
+        var saves = new ArrayList<CompletableFuture<Void>>();
+        full.logs.forEach((log, last) -> saves.add(last.thenRunAsync(() -> save(log), threads.saves())));
+        return CompletableFuture.allOf(saves.toArray(CompletableFuture[]::new)).thenRun(full.logs::clear);
+    }
+
+    private void save(ReplicaLog log) {
+        try {
+            log.save();
+        } catch (IOException | RuntimeException e) {
+            fail(e, List.of());
+            throw new CompletionException(e);
+        }
+    }
+
+    private void appendAndForce(JournalFile target, List<ByteBuffer> records) throws IOException {
+        DiskFile file = target.file;
+        if (file == null) {
+            disk.createDirectories(directory);
+            file = disk.create(target.path);
+            target.file = file;
+            disk.syncDirectory(directory);
+        }
+        file.write(records, target.position);
+        file.force();
+        target.position += records.stream().mapToLong(ByteBuffer::remaining).sum();
+    }
+
+    /** Forgets a log that was saved and closed. */
+    void forget(ReplicaLog log) {
+        files.forEach(file -> file.logs.remove(log));
+    }
+
+    /** Halts the node, unless the journal has failed or was closed before. Fails these appends and all queued ones. */
+    void fail(Throwable cause, List<Append> appends) {
+        Throwable reason = cause instanceof UncheckedIOException ? Objects.requireNonNull(cause.getCause()) : cause;
+        try {
+            if (!stopped.getAndSet(true)) {
+                failStop.halt("writing the Raft log failed", reason);
+            }
+        } finally {
+            appends.forEach(append -> append.log().fail(reason));
+            failQueued(reason);
+        }
+    }
+
+    private void failQueued(Throwable reason) {
+        List<Append> queued;
+        synchronized (this) {
+            queued = List.copyOf(queue);
+            queue.clear();
+        }
+        queued.forEach(append -> append.log().fail(reason));
+    }
+
+    /** Closes the files. Deletes them if all logs were closed, so that the next start has nothing to replay. */
+    @Override
+    public void close() throws IOException {
+        stopped.set(true);
+        failQueued(new IOException("the journal is closed"));
+        boolean needed = files.stream().anyMatch(file -> !file.logs.isEmpty());
+        for (JournalFile each : files) {
+            DiskFile file = each.file;
+            if (file != null) {
+                file.close();
+                if (!needed) {
+                    disk.delete(each.path);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,200 @@
+package io.raftlog.raft.journal;
+
+import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.DiskFile;
+import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.ReplicaFiles;
+import io.raftlog.raft.ReplicaFiles.Depth;
+import io.raftlog.raft.workaround.StoredMembers;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
+
+/**
+ * Reads the journals that a crash has left, and replays their records on each {@link SavedLog}.
+ *
+ * <p>A journal file has no valid end: after the last batch come a torn write or the records of an earlier pass. So the
+ * whole file is searched, and reading continues after damage. A log takes its records in sequence, up to the first that
+ * is missing. The result is a state that the log once had. Whether that state is recent enough is the start gate's
+ * decision.
+ *
+ * <p>Confined to one thread at a time.
+ */
+public final class JournalRecovery {
+    private static final int WINDOW_BYTES = 64 << 10;
+
+    /**
+     * @param log the longest prefix of the log whose entries all have their data. It supersedes all records
+     * @param replayed the sequence up to which no record was missing
+     * @param damage why records or entries after that prefix were dropped; empty if none were
+     */
+    public record Recovered(SavedLog log, long replayed, Optional<String> damage) {}
+
+    /** A valid record, whose data is not read yet. */
+    private record Found(Path file, long position, RecordHeader header, LogEntryProto entry) {}
+
+    private final Disk disk;
+    private final Path directory;
+    /** The records that no saved log supersedes, by log id and sequence. */
+    private final Map<Long, NavigableMap<Long, Found>> records = new HashMap<>();
+
+    /** @param directory the directory with the files of all journals */
+    public JournalRecovery(Disk disk, Path directory) {
+        this.disk = disk;
+        this.directory = directory;
+    }
+
+    /**
+     * Reads all files of the directory, which must exist.
+     *
+     * @param sequences the {@link SavedLog#sequence} of each log id. Records of other logs are ignored
+     */
+    public void read(Map<Long, Long> sequences) throws IOException {
+        for (String name : disk.list(directory)) {
+            try (DiskFile file = disk.open(directory.resolve(name))) {
+                read(directory.resolve(name), file, sequences);
+            }
+        }
+    }
+
+    private void read(Path path, DiskFile file, Map<Long, Long> sequences) throws IOException {
+        ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
+        for (long start = 0; file.read(window.clear(), start) >= RecordHeader.BYTES; ) {
+            int at = 0;
+            while (at <= window.position() - RecordHeader.BYTES) {
+                RecordHeader header = RecordHeader.decode(window, at);
+                Long saved = header == null ? null : sequences.get(header.logId());
+                // The length of an unknown log's record is not trusted, because it may be a client's data.
+                if (header == null || saved == null) {
+                    at++;
+                    continue;
+                }
+                if (header.sequence() > saved) {
+                    add(path, file, start + at, header);
+                }
+                at += header.recordBytes();
+            }
+            start += at;
+        }
+    }
+
+    private void add(Path path, DiskFile file, long position, RecordHeader header) throws IOException {
+        Optional<ByteBuffer> bytes = read(file, position + RecordHeader.BYTES, header.entryBytes(), header.entryCrc());
+        try {
+            if (bytes.isPresent()) {
+                records.computeIfAbsent(header.logId(), id -> new TreeMap<>())
+                        .put(
+                                header.sequence(),
+                                new Found(path, position, header, LogEntryProto.parseFrom(bytes.get())));
+            }
+        } catch (InvalidProtocolBufferException damaged) {
+            // The record counts as missing, like one with a wrong CRC.
+        }
+    }
+
+    private static Optional<ByteBuffer> read(DiskFile file, long position, int length, int crc) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(length);
+        boolean valid = file.read(bytes, position) == length
+                && RecordHeader.crcOf(List.of(bytes.flip().duplicate())) == crc;
+        return valid ? Optional.of(bytes) : Optional.empty();
+    }
+
+    /**
+     * Replays a log's records, and checks each entry after the checkpoint against its data. Data that the state machine's
+     * files lack is restored from the journal, durably. The caller must save the result if it differs from
+     * {@code saved}.
+     *
+     * @param checkpoint the last index that the state machine's checkpoint includes
+     * @param committed an index that is known to be committed and flushed. Up to it the data is immutable, so only its
+     *     presence is checked. After it, a crash may have left the data of truncated entries, so CRCs are checked too
+     */
+    public Recovered recover(SavedLog saved, ReplicaFiles files, long checkpoint, long committed) throws IOException {
+        var later = new TreeMap<>(records.getOrDefault(saved.id(), Collections.emptyNavigableMap())
+                .tailMap(saved.sequence(), false));
+        var entries = new ArrayList<>(saved.entries());
+        var sources = new HashMap<Long, Found>();
+        long replayed = replay(saved, later, entries, sources);
+        Optional<String> damage = Optional.ofNullable(later.higherEntry(replayed))
+                .map(next ->
+                        next.getValue().file() + " at byte " + next.getValue().position() + ": record " + next.getKey()
+                                + " of the log does not continue record " + replayed);
+        for (int i = 0; i < entries.size(); i++) {
+            LogEntryProto entry = entries.get(i);
+            Optional<String> problem = StoredMembers.problemWith(entry);
+            if (entry.hasStateMachineLogEntry() && entry.getIndex() > checkpoint) {
+                Depth depth = entry.getIndex() <= committed ? Depth.EXTENT : Depth.CONTENT;
+                problem = checkData(entry, Optional.ofNullable(sources.get(entry.getIndex())), files, depth);
+            }
+            if (problem.isPresent()) {
+                damage = Optional.of(SavedLog.positionOf(entry) + ": " + problem.get());
+                entries.subList(i, entries.size()).clear();
+            }
+        }
+        files.force();
+        long sequence = later.isEmpty() ? saved.sequence() : later.lastKey();
+        return new Recovered(new SavedLog(saved.id(), sequence, saved.startIndex(), entries), replayed, damage);
+    }
+
+    /** Applies records to {@code entries}, and notes each entry's record in {@code sources}. Returns the last sequence. */
+    private static long replay(
+            SavedLog saved, NavigableMap<Long, Found> later, List<LogEntryProto> entries, Map<Long, Found> sources) {
+        long sequence = saved.sequence();
+        for (Found found : later.values()) {
+            long kept = found.entry().getIndex() - saved.startIndex();
+            if (found.header().sequence() != sequence + 1 || kept < 0) {
+                break;
+            }
+            sequence++;
+            // An entry beyond the end was in flight when the entries before it were truncated and the log was saved.
+            if (kept <= entries.size()) {
+                entries.subList((int) kept, entries.size()).clear();
+                entries.add(found.entry());
+                sources.put(found.entry().getIndex(), found);
+            }
+        }
+        return sequence;
+    }
+
+    private Optional<String> checkData(LogEntryProto entry, Optional<Found> source, ReplicaFiles files, Depth depth)
+            throws IOException {
+        EntryPosition position = SavedLog.positionOf(entry);
+        ByteBuffer command = entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer();
+        Optional<String> problem = files.problemWith(position, command.duplicate(), depth);
+        Optional<ByteBuffer> data = problem.isPresent() && source.isPresent() ? dataOf(source.get()) : Optional.empty();
+        if (data.isEmpty()) {
+            return problem;
+        }
+        files.restore(command.duplicate(), data.get());
+        return files.problemWith(position, command, Depth.CONTENT);
+    }
+
+    private Optional<ByteBuffer> dataOf(Found found) throws IOException {
+        RecordHeader header = found.header();
+        try (DiskFile file = disk.open(found.file())) {
+            long position = found.position() + RecordHeader.BYTES + header.entryBytes();
+            return read(file, position, header.dataBytes(), header.dataCrc()).filter(ByteBuffer::hasRemaining);
+        }
+    }
+
+    /**
+     * Deletes the files durably, once every recovered log is saved. New records could otherwise be confused with old
+     * ones that have the same sequence.
+     */
+    public void finish() throws IOException {
+        for (String name : disk.list(directory)) {
+            disk.delete(directory.resolve(name));
+        }
+        disk.syncDirectory(directory);
+        records.clear();
+    }
+}

@@ -1,0 +1,125 @@
+package io.raftlog.raft.machine;
+
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.raft.FailStop;
+import io.raftlog.raft.RaftLogPolicy;
+import io.raftlog.raft.journal.Journal;
+import io.raftlog.raft.journal.JournaledRaftLog;
+import io.raftlog.raft.journal.ReplicaLog;
+import io.raftlog.raft.workaround.LogOwner;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.LongConsumer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The two journals of a node, and their threads. All partitions share one. The metadata group has its own, so that its
+ * commits never wait behind records, and so that a node whose other journal is damaged can still report that.
+ *
+ * <p>Thread-safe.
+ */
+public final class Journals implements AutoCloseable {
+    /**
+     * The size of a file of the partitions' journal, in {@link RaftLogPolicy#checkpointBytes}. It is large, because each
+     * change of files costs three fsyncs for each busy partition.
+     */
+    private static final long PARTITIONS_FILE_FACTOR = 256;
+
+    private static final long METADATA_FILE_FACTOR = 8;
+    /** A file takes at most this fraction of the disk, because deleting records does not shrink it. */
+    private static final long MAX_DISK_FRACTION = 64;
+
+    private static final int SAVE_THREADS = 4;
+
+    private final Disk disk = new LocalDisk();
+    private final ExecutorService partitionsWriter = Executors.newSingleThreadExecutor(DaemonThreads.named("journal"));
+    private final ExecutorService metadataWriter =
+            Executors.newSingleThreadExecutor(DaemonThreads.named("journal-metadata"));
+    private final ExecutorService forces = DataThreads.forcing();
+    private final ExecutorService saves =
+            Executors.newFixedThreadPool(SAVE_THREADS, DaemonThreads.named("journal-saves"));
+    private final Journal partitions;
+    private final Journal metadata;
+    private volatile LongConsumer onForce = nanos -> {};
+
+    /** @param directory an existing, empty directory for the journals' files */
+    public Journals(Path directory, RaftLogPolicy policy, FailStop failStop) {
+        long maxBytes = Math.max(policy.checkpointBytes(), directory.toFile().getTotalSpace() / MAX_DISK_FRACTION);
+        this.partitions = new Journal(
+                new LocalDisk(nanos -> onForce.accept(nanos)),
+                directory.resolve("partitions"),
+                Math.min(maxBytes, PARTITIONS_FILE_FACTOR * policy.checkpointBytes()),
+                new Journal.Threads(partitionsWriter, forces, saves),
+                failStop);
+        this.metadata = new Journal(
+                disk,
+                directory.resolve("metadata"),
+                Math.min(maxBytes, METADATA_FILE_FACTOR * policy.checkpointBytes()),
+                new Journal.Threads(metadataWriter, forces, saves),
+                failStop);
+    }
+
+    /** @param observer receives the duration of each force of the partitions' journal, in nanoseconds */
+    public void onForce(LongConsumer observer) {
+        onForce = observer;
+    }
+
+    /** See {@link RatisStateMachine.LogOpener}. */
+    public ReplicaLog open(RatisStateMachine machine, RaftStorage storage) throws IOException {
+        Journal journal = machine instanceof RatisLogBackedStateMachine ? partitions : metadata;
+        ReplicaLog log = ReplicaLog.open(disk, storage.getStorageDir().getRoot().toPath(), journal, machine);
+        RaftServer.Division division = machine.group().division();
+        LogOwner.replaceLog(
+                division,
+                owner -> new JournaledRaftLog(
+                        division.getMemberId(),
+                        division.getRaftServer().getProperties(),
+                        () -> snapshotIndex(machine.getLatestSnapshot()),
+                        log,
+                        new Replica(machine, storage),
+                        owner));
+        return log;
+    }
+
+    private static long snapshotIndex(@Nullable SnapshotInfo checkpoint) {
+        return checkpoint == null ? RaftLog.INVALID_LOG_INDEX : checkpoint.getIndex();
+    }
+
+    private record Replica(RatisStateMachine data, RaftStorage storage) implements JournaledRaftLog.Replica {
+        @Override
+        public RaftStorageMetadata loadVote() throws IOException {
+            return storage.getMetadataFile().getMetadata();
+        }
+
+        @Override
+        public void saveVote(RaftStorageMetadata vote) throws IOException {
+            storage.getMetadataFile().persist(vote);
+            data.settleDirectory();
+        }
+
+        @Override
+        public void logFailed(IOException cause) {
+            data.logFailed(cause);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (partitions;
+                metadata) {
+            // Closing the journals comes first, so that nothing more is submitted to the threads.
+        } finally {
+            List.of(partitionsWriter, metadataWriter, forces, saves).forEach(ExecutorService::shutdown);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package io.raftlog.raft.workaround;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
+import java.util.function.Function;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.JavaUtils;
+
+/**
+ * The calls that a Raft log makes on the Ratis replica that owns it.
+ *
+ * <p>Defect: {@code RaftLog} is a public interface, but no setting selects an implementation, and these calls are
+ * private. Ratis 3.3.0 · Upstream: none found · Test: {@code RaftHostTest}
+ */
+public interface LogOwner {
+    /** Called after the flush index has advanced, so that a leader can commit. */
+    void flushed();
+
+    /** Called for each entry that is truncated, so that the replica forgets its configuration or proposal. */
+    void truncated(LogEntryProto entry);
+
+    /**
+     * Gives a replica another Raft log. Call this while its state machine is initialized: Ratis creates and opens the log
+     * right afterwards.
+     */
+    static void replaceLog(RaftServer.Division replica, Function<LogOwner, RaftLog> factory) {
+        try {
+            Object state = RatisInternals.get(replica, "state");
+            Method commit = RatisInternals.method(replica, "submitUpdateCommitEvent");
+            Method truncate = RatisInternals.method(replica, "notifyTruncatedLogEntry", LogEntryProto.class);
+            Method configure = RatisInternals.method(state, "setRaftConf", LogEntryProto.class);
+            var owner = new LogOwner() {
+                @Override
+                public void flushed() {
+                    RatisInternals.invoke(commit, replica);
+                }
+
+                @Override
+                public void truncated(LogEntryProto entry) {
+                    RatisInternals.invoke(truncate, replica, entry);
+                }
+            };
+            RatisInternals.set(state, "log", JavaUtils.memoize(() -> {
+                RaftLog log = factory.apply(owner);
+                try {
+                    log.open(log.getSnapshotIndex(), entry -> RatisInternals.invoke(configure, state, entry));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+                return log;
+            }));
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this version of Ratis is not supported: its log creation has changed", e);
+        }
+    }
+}

@@ -1,0 +1,354 @@
+package io.raftlog.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.format.Format;
+import io.raftlog.log.disk.SimulatedDisk;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.PartitionLogCommand.AppendBatches;
+import io.raftlog.raft.Checkpoint;
+import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.journal.EntryData;
+import io.raftlog.raft.journal.Journal;
+import io.raftlog.raft.journal.JournalRecovery;
+import io.raftlog.raft.journal.ReplicaLog;
+import io.raftlog.raft.journal.SavedLog;
+import io.raftlog.record.RecordBatch;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs several partitions on one journal and one simulated disk. The simulation chooses the order of the journal's tasks,
+ * truncates, takes checkpoints and purges. It cuts the power before any disk operation, during recovery too.
+ */
+class JournalSimulationProperties {
+    private static final int GROUPS = 5;
+    private static final int STEPS = 400;
+    private static final Path JOURNALS = Path.of("/journal");
+    private static final PartitionReplica.Settings SETTINGS =
+            new PartitionReplica.Settings(2_000, 150, Integer.MAX_VALUE);
+
+    /** An entry that a leader has sent. It has no data if it begins a term. */
+    private record Entry(@Nullable Entry previous, LogEntryProto proto, ByteString data, long nextOffset) {
+        EntryPosition position() {
+            return new EntryPosition(proto.getTerm(), proto.getIndex());
+        }
+
+        ByteBuffer command() {
+            return proto.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer();
+        }
+    }
+
+    @Property(tries = 150, shrinking = ShrinkingMode.OFF)
+    void everyFlushedEntrySurvivesAPowerCutWithItsData(@ForAll long seed) throws IOException {
+        new Node(new Random(seed)).run();
+    }
+
+    private static final class Node {
+        final Random random;
+        final SimulatedDisk disk = new SimulatedDisk();
+        final List<Group> groups = new ArrayList<>();
+        final ArrayDeque<Runnable> writer = new ArrayDeque<>();
+        final List<Runnable> pool = new ArrayList<>();
+        final int fileBytes;
+        Optional<Throwable> halt = Optional.empty();
+
+        Node(Random random) throws IOException {
+            this.random = random;
+            this.fileBytes = 300 << random.nextInt(7);
+            disk.createDirectories(JOURNALS);
+            for (int i = 0; i < GROUPS; i++) {
+                groups.add(new Group(this, i));
+            }
+        }
+
+        void run() throws IOException {
+            start();
+            for (int i = 0; i < STEPS; i++) {
+                try {
+                    step(groups.get(random.nextInt(GROUPS)));
+                } catch (IOException | RuntimeException e) {
+                    halt = Optional.of(e);
+                }
+                if (halt.isPresent()) {
+                    requirePowerCut(halt.get());
+                    restart();
+                }
+            }
+            restart();
+        }
+
+        private void step(Group group) throws IOException {
+            int choice = random.nextInt(100);
+            if (choice < 35) {
+                group.append();
+            } else if (choice < 40) {
+                group.beginTerm();
+            } else if (choice < 60) {
+                Optional.ofNullable(writer.poll()).ifPresent(Runnable::run);
+            } else if (choice < 80 && !pool.isEmpty()) {
+                pool.remove(random.nextInt(pool.size())).run();
+            } else if (choice < 90) {
+                group.commit();
+            } else if (choice < 94) {
+                group.checkpoint();
+            } else if (choice < 98) {
+                group.purge();
+            } else {
+                disk.crashAfter(random.nextInt(30));
+            }
+        }
+
+        private static void requirePowerCut(Throwable failure) {
+            Throwable root = failure;
+            while (root.getCause() != null) {
+                root = root.getCause();
+            }
+            if (!(root instanceof SimulatedDisk.CrashedException)) {
+                throw new AssertionError("failed without a power cut", failure);
+            }
+        }
+
+        private void restart() {
+            while (true) {
+                disk.crash(random);
+                if (random.nextInt(4) == 0) {
+                    disk.crashAfter(random.nextInt(60));
+                }
+                try {
+                    start();
+                    return;
+                } catch (IOException | UncheckedIOException e) {
+                    requirePowerCut(e);
+                }
+            }
+        }
+
+        private void start() throws IOException {
+            halt = Optional.empty();
+            writer.clear();
+            pool.clear();
+            var sequences = new HashMap<Long, Long>();
+            for (Group group : groups) {
+                sequences.put(group.saved().id(), group.saved().sequence());
+            }
+            var recovery = new JournalRecovery(disk, JOURNALS);
+            recovery.read(sequences);
+            for (Group group : groups) {
+                group.recover(recovery);
+            }
+            recovery.finish();
+            var journal = new Journal(
+                    disk,
+                    JOURNALS.resolve("partitions"),
+                    fileBytes,
+                    new Journal.Threads(writer::add, pool::add, pool::add),
+                    (reason, cause) -> halt = Optional.of(cause));
+            for (Group group : groups) {
+                group.open(journal);
+            }
+        }
+    }
+
+    private static final class Group implements EntryData {
+        private final Node node;
+        private final PartitionId id;
+        private final Path directory;
+        /** All entries that were ever appended. */
+        private final Map<EntryPosition, Entry> sent = new HashMap<>();
+        /** The log from index 0, including purged entries. */
+        private final List<Entry> entries = new ArrayList<>();
+
+        private long term = 1;
+        /** The number of entries whose append has completed. */
+        private int flushed;
+
+        private int committed;
+        private int applied;
+        private int checkpointed;
+        private @Nullable PartitionStateMachine machine;
+        private @Nullable ReplicaLog log;
+
+        Group(Node node, int number) throws IOException {
+            this.node = node;
+            this.id = new PartitionId(PartitionId.toTopicId(new UUID(3, 3L << 32)), number);
+            this.directory = Path.of("/raft-" + number);
+            node.disk.createDirectories(directory);
+            new SavedLog(number, 0, 0, List.of()).write(node.disk, directory);
+        }
+
+        private PartitionStateMachine machine() {
+            return Objects.requireNonNull(machine);
+        }
+
+        private ReplicaLog log() {
+            return Objects.requireNonNull(log);
+        }
+
+        SavedLog saved() throws IOException {
+            return SavedLog.read(node.disk, directory).orElseThrow();
+        }
+
+        void recover(JournalRecovery recovery) throws IOException {
+            machine = (PartitionStateMachine) PartitionReplica.open(
+                            id, Path.of("/partition-" + id.partition()), SETTINGS, Runnable::run, node.disk)
+                    .machine();
+            machine().opened(new HeldRaftGroup());
+            checkpointed = machine().restored().map(at -> (int) at.index() + 1).orElse(0);
+            applied = checkpointed;
+            // The durable mark may lag.
+            long mark = node.random.nextInt(committed + 1) - 1L;
+            SavedLog found = recovery.recover(saved(), machine().files().orElseThrow(), checkpointed - 1L, mark)
+                    .log();
+            assertThat(found.startIndex()).as("start of the log").isLessThanOrEqualTo(checkpointed);
+            List<Entry> history = historyOf(found);
+            assertThat(history.stream().map(Entry::position).limit(flushed))
+                    .as("flushed entries after the power cut")
+                    .containsExactlyElementsOf(
+                            entries.stream().map(Entry::position).limit(flushed).toList());
+            requireData(history.subList((int) found.startIndex(), history.size()));
+            found.write(node.disk, directory);
+            entries.clear();
+            entries.addAll(history);
+            flushed = entries.size();
+        }
+
+        /** Returns the history that ends with the log's last entry, and requires the log to be a suffix of it. */
+        private List<Entry> historyOf(SavedLog found) {
+            var history = new ArrayList<Entry>();
+            for (Entry at = sent.get(found.last()); at != null; at = at.previous()) {
+                history.add(0, at);
+            }
+            assertThat(history.stream().skip(found.startIndex()).map(Entry::proto))
+                    .as("entries of one history")
+                    .containsExactlyElementsOf(found.entries());
+            return history;
+        }
+
+        private void requireData(List<Entry> kept) throws IOException {
+            for (Entry entry : kept) {
+                if (!entry.data().isEmpty()) {
+                    assertThat(machine().read(entry.position(), entry.command()))
+                            .containsExactly(entry.data().asReadOnlyByteBuffer());
+                }
+            }
+        }
+
+        void open(Journal journal) throws IOException {
+            log = ReplicaLog.open(node.disk, directory, journal, this);
+            // Entries that were lost may be sent again only by another leader.
+            beginTerm();
+        }
+
+        @Override
+        public void writeData(long index) {
+            machine().flush(index);
+        }
+
+        @Override
+        public void forceData() {
+            machine().force();
+        }
+
+        /** A new leader replaces some uncommitted entries, with or without data of its own. */
+        void beginTerm() {
+            term++;
+            int kept = committed + node.random.nextInt(entries.size() - committed + 1);
+            if (kept < entries.size()) {
+                entries.subList(kept, entries.size()).clear();
+                flushed = Math.min(flushed, kept);
+                log().truncate(kept);
+                machine().truncate(kept);
+            }
+            if (node.random.nextBoolean()) {
+                append();
+            } else {
+                add(header().build(), ByteString.EMPTY, nextOffset());
+            }
+        }
+
+        void append() {
+            int bytes = node.random.nextInt(150) == 0 ? Journal.MAX_DATA_BYTES : node.random.nextInt(200);
+            var batch = RecordBatch.of(Batches.of(sent.size() + "x".repeat(bytes)));
+            ByteBuffer data = ByteBuffer.allocate(batch.sizeInBytes())
+                    .put(batch.stampedPrefix(nextOffset(), (int) term))
+                    .put(batch.buffer().position(16))
+                    .flip();
+            var meta = new BatchMeta(batch.sizeInBytes(), 1, batch.crc(), batch.maxTimestamp(), -1, (short) -1, -1);
+            ByteBuffer command = PartitionLogCommandCodec.encode(
+                    new AppendBatches(term, nextOffset(), List.of(meta)), Format.NEWEST_LEVEL);
+            machine().write(new EntryPosition(term, entries.size()), command.duplicate(), List.of(data.duplicate()));
+            add(
+                    header().setStateMachineLogEntry(
+                                    StateMachineLogEntryProto.newBuilder().setLogData(ByteString.copyFrom(command)))
+                            .build(),
+                    ByteString.copyFrom(data),
+                    nextOffset() + 1);
+        }
+
+        private LogEntryProto.Builder header() {
+            return LogEntryProto.newBuilder().setTerm(term).setIndex(entries.size());
+        }
+
+        private long nextOffset() {
+            return entries.isEmpty() ? 0 : entries.get(entries.size() - 1).nextOffset();
+        }
+
+        @SuppressWarnings("FutureReturnValueIgnored") // A failed append also halts the node.
+        private void add(LogEntryProto proto, ByteString data, long nextOffset) {
+            var entry = new Entry(entries.isEmpty() ? null : entries.get(entries.size() - 1), proto, data, nextOffset);
+            sent.put(entry.position(), entry);
+            entries.add(entry);
+            log().append(proto, data).thenAccept(index -> {
+                if (index < entries.size()
+                        && entries.get(index.intValue()).position().equals(entry.position())) {
+                    flushed = Math.max(flushed, index.intValue() + 1);
+                }
+            });
+        }
+
+        void commit() {
+            assertThat(log().flushIndex()).as("flush index").isEqualTo(flushed - 1L);
+            committed += node.random.nextInt(flushed - committed + 1);
+            for (; applied < committed; applied++) {
+                Entry entry = entries.get(applied);
+                if (entry.data().isEmpty()) {
+                    machine().passed(entry.position());
+                } else {
+                    machine().apply(entry.position(), entry.command());
+                }
+            }
+        }
+
+        void checkpoint() throws IOException {
+            Optional<Checkpoint> checkpoint = machine().checkpoint();
+            if (checkpoint.isPresent()) {
+                checkpoint.get().write();
+                checkpointed = applied;
+            }
+        }
+
+        void purge() throws IOException {
+            // The last committed entry stays, so that the log is never empty.
+            log().purge(node.random.nextInt(checkpointed + 1) - 2L);
+        }
+    }
+}

@@ -1,0 +1,23 @@
+package io.raftlog.raft.journal;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/** Writes journal files without a journal. */
+public final class JournalFiles {
+    private JournalFiles() {}
+
+    /** Appends a record without data, and returns the file's new size. */
+    public static int append(Path file, long logId, long sequence, LogEntryProto entry) throws IOException {
+        try (FileChannel out = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+            out.write(RecordHeader.encode(logId, sequence, entry.toByteArray(), ByteString.EMPTY)
+                    .toArray(ByteBuffer[]::new));
+            return (int) out.size();
+        }
+    }
+}

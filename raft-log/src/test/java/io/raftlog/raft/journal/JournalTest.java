@@ -1,0 +1,241 @@
+package io.raftlog.raft.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.log.disk.SimulatedDisk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests a journal with three logs on a simulated disk. The test runs the journal's tasks itself. */
+class JournalTest {
+    private static final int LOGS = 3;
+    private static final int FILE_BYTES = 2_000;
+    private static final Path DIRECTORY = Path.of("/journal");
+    private static final Path FIRST_FILE = DIRECTORY.resolve("test.0");
+    private static final ByteString SMALL = ByteString.copyFrom(new byte[100]);
+    private static final ByteString LARGE = ByteString.copyFrom(new byte[Journal.MAX_DATA_BYTES + 1]);
+
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final ArrayDeque<Runnable> writer = new ArrayDeque<>();
+    private final ArrayDeque<Runnable> forces = new ArrayDeque<>();
+    private final ArrayDeque<Runnable> saves = new ArrayDeque<>();
+    private final List<String> halts = new ArrayList<>();
+    private final List<ReplicaLog> logs = new ArrayList<>();
+    private final Journal journal = new Journal(
+            disk,
+            DIRECTORY.resolve("test"),
+            FILE_BYTES,
+            new Journal.Threads(writer::add, forces::add, saves::add),
+            (reason, cause) -> halts.add(reason + ": " + cause.getMessage()));
+    private int dataForces;
+
+    @BeforeEach
+    void openLogs() throws IOException {
+        disk.createDirectories(DIRECTORY);
+        for (int id = 0; id < LOGS; id++) {
+            disk.createDirectories(directoryOf(id));
+            new SavedLog(id, 0, 0, List.of()).write(disk, directoryOf(id));
+            logs.add(ReplicaLog.open(disk, directoryOf(id), journal, new EntryData() {
+                @Override
+                public void writeData(long index) {}
+
+                @Override
+                public void forceData() {
+                    dataForces++;
+                }
+            }));
+        }
+    }
+
+    @Test
+    void waitingAppendsOfAllLogsShareOneForce() {
+        var forced = new ArrayList<String>();
+        disk.beforeEachStep(operation -> {
+            if (operation.startsWith("force")) {
+                forced.add(operation);
+            }
+        });
+        List<CompletableFuture<Long>> appends = List.of(append(0, SMALL), append(1, SMALL), append(2, SMALL));
+        assertThat(appends).noneMatch(CompletableFuture::isDone);
+
+        run(writer);
+
+        assertThat(appends).allSatisfy(append -> assertThat(append).isCompletedWithValue(0L));
+        assertThat(forced).containsExactly("force " + FIRST_FILE);
+        assertThat(dataForces).isZero();
+    }
+
+    @Test
+    void largeDataIsNotJournaledAndOnlyItsOwnLogWaitsForItsForce() {
+        CompletableFuture<Long> large = append(0, LARGE);
+        CompletableFuture<Long> other = append(1, SMALL);
+        run(writer);
+        CompletableFuture<Long> behind = append(0, SMALL);
+        run(writer);
+
+        assertThat(other).isCompleted();
+        assertThat(List.of(large, behind))
+                .as("appends before their data is forced")
+                .noneMatch(CompletableFuture::isDone);
+        run(forces);
+        assertThat(behind).isCompletedWithValue(1L);
+        assertThat(large).isCompletedWithValue(0L);
+        assertThat(disk.contentOf(FIRST_FILE).length).isLessThan(FILE_BYTES);
+    }
+
+    @Test
+    void theFilesStaySmallHoweverMuchIsAppended() {
+        for (int i = 0; i < 1_000; i++) {
+            CompletableFuture<Long> append = append(i % LOGS, SMALL);
+            run(writer);
+            run(saves);
+            assertThat(append).isCompleted();
+        }
+
+        assertThat(journalBytes()).isLessThan(2 * (FILE_BYTES + 2 * SMALL.size()));
+    }
+
+    @Test
+    void whileNoFileIsReleasedAppendsContinueWithoutJournalingTheirData() {
+        int appends = 200;
+        for (int i = 0; i < appends; i++) {
+            CompletableFuture<Long> append = append(0, SMALL);
+            run(writer);
+            run(forces);
+            assertThat(append).isCompleted();
+        }
+
+        assertThat(journalBytes()).isLessThan(appends * SMALL.size());
+    }
+
+    @Test
+    void aFailedForceHaltsTheNodeAndNoAppendSucceedsAfterIt() {
+        assertThat(append(0, SMALL)).isNotDone();
+        run(writer);
+        disk.failNextForce();
+        CompletableFuture<Long> failed = append(0, SMALL);
+        run(writer);
+
+        assertThat(halts).containsExactly("writing the Raft log failed: force of " + FIRST_FILE + " failed");
+        assertThat(List.of(failed, logs.get(0).flushed(), append(1, SMALL)))
+                .allMatch(CompletableFuture::isCompletedExceptionally);
+        assertThat(logs.get(0).flushIndex()).isZero();
+    }
+
+    @Test
+    void theFilesAreDeletedOnlyIfEveryLogWasClosed() throws IOException {
+        List<CompletableFuture<Long>> appends = List.of(append(0, SMALL), append(1, SMALL));
+        run(writer);
+        assertThat(appends).allMatch(CompletableFuture::isDone);
+
+        logs.get(0).close();
+        journal.close();
+        assertThat(disk.list(DIRECTORY)).isNotEmpty();
+        logs.get(1).close();
+        journal.close();
+
+        assertThat(disk.list(DIRECTORY)).isEmpty();
+        assertThat(recoveredEnds()).containsExactly(1L, 1L, 0L);
+    }
+
+    @Test
+    void aDamagedByteCostsAtMostOneLogItsLaterEntries() throws IOException {
+        for (int i = 0; i < 3 * LOGS; i++) {
+            assertThat(append(i % LOGS, SMALL)).isNotDone();
+        }
+        run(writer);
+        byte[] intact = disk.contentOf(FIRST_FILE);
+        int harmless = 0;
+
+        for (int at = 0; at < intact.length; at++) {
+            byte[] damaged = intact.clone();
+            damaged[at] ^= (byte) (1 << at % Byte.SIZE);
+            disk.place(FIRST_FILE, damaged);
+            List<Long> shortened =
+                    recoveredEnds().stream().filter(end -> end != 3).toList();
+
+            assertThat(shortened).as("logs after damage at byte %d", at).hasSizeLessThanOrEqualTo(1);
+            harmless += shortened.isEmpty() ? 1 : 0;
+        }
+
+        assertThat(harmless).as("bytes of entry data").isEqualTo(3 * LOGS * SMALL.size());
+    }
+
+    /** The search for the next record passes over the data of a damaged one, or of a log that was deleted. */
+    @Test
+    void aRecordInAClientsDataHidesNoOtherRecord() throws IOException {
+        ByteBuffer forged = RecordHeader.encode(99, 1, new byte[0], ByteString.copyFrom(new byte[1_000]))
+                .get(0);
+        assertThat(append(0, ByteString.copyFrom(forged))).isNotDone();
+        assertThat(append(1, SMALL)).isNotDone();
+        run(writer);
+        byte[] bytes = disk.contentOf(FIRST_FILE);
+        bytes[0] ^= 1;
+        disk.place(FIRST_FILE, bytes);
+
+        assertThat(recoveredEnds()).containsExactly(0L, 1L, 0L);
+    }
+
+    @Test
+    void appendsThatASeedOvertookAreNotReplayed() throws IOException {
+        CompletableFuture<Long> overtaken = append(0, SMALL);
+        logs.get(0).restartAfter(41);
+        CompletableFuture<Long> next = append(0, SMALL);
+        run(writer);
+        disk.crash();
+
+        assertThat(overtaken).isCompleted();
+        assertThat(next).isCompletedWithValue(42L);
+        assertThat(logs.get(0).flushIndex()).isEqualTo(42);
+        assertThat(recoveredEnds()).containsExactly(43L, 0L, 0L);
+    }
+
+    private CompletableFuture<Long> append(int id, ByteString data) {
+        ReplicaLog log = logs.get(id);
+        return log.append(
+                LogEntryProto.newBuilder().setTerm(1).setIndex(log.endIndex()).build(), data);
+    }
+
+    private List<Long> recoveredEnds() throws IOException {
+        var saved = new ArrayList<SavedLog>();
+        var sequences = new HashMap<Long, Long>();
+        for (int id = 0; id < LOGS; id++) {
+            saved.add(SavedLog.read(disk, directoryOf(id)).orElseThrow());
+            sequences.put((long) id, saved.get(id).sequence());
+        }
+        var recovery = new JournalRecovery(disk, DIRECTORY);
+        recovery.read(sequences);
+        var ends = new ArrayList<Long>();
+        for (SavedLog log : saved) {
+            ends.add(recovery.recover(log, () -> DIRECTORY, -1, -1).log().endIndex());
+        }
+        return ends;
+    }
+
+    private int journalBytes() {
+        return disk.files().entrySet().stream()
+                .filter(file -> file.getKey().startsWith(DIRECTORY))
+                .mapToInt(file -> file.getValue().length)
+                .sum();
+    }
+
+    private static Path directoryOf(int id) {
+        return Path.of("/log-" + id);
+    }
+
+    private static void run(ArrayDeque<Runnable> tasks) {
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
+        }
+    }
+}
