@@ -29,6 +29,8 @@
   <logger name="org.apache.ratis" level="WARN"/>
   <!-- Logs every retry of a proposal, 20 per second while a group has no leader. The proposer logs the outcome. -->
   <logger name="org.apache.ratis.client.impl.OrderedAsync" level="OFF"/>
+  <!-- It reports failed writes of raft-meta.conf, which nothing reads. -->
+  <logger name="org.apache.ratis.server.storage.RaftStorage" level="OFF"/>
   <!-- Warns if there is only a loopback interface. Netty then uses random bytes for channel ids, which is harmless. -->
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <!-- Kafka's library logs a dozen lines whenever the group coordinator starts or stops. The node logs one. -->

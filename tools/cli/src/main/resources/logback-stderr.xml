@@ -11,6 +11,8 @@
   <logger name="io.raftlog.broker.NoticeLog" level="INFO"/>
   <logger name="org.apache.ratis" level="WARN"/>
   <logger name="org.apache.ratis.client.impl.OrderedAsync" level="OFF"/>
+  <!-- It reports failed writes of raft-meta.conf, which nothing reads. -->
+  <logger name="org.apache.ratis.server.storage.RaftStorage" level="OFF"/>
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <logger name="org.apache.kafka.coordinator.common.runtime" level="WARN"/>
   <logger name="org.apache.kafka.server.util.timer" level="WARN"/>

@@ -266,8 +266,8 @@ class LostMajorityTest {
 
             // Node 1 stops while it takes over the metadata group. Node 2 stops before it learns that the recovery has
             // begun.
-            String metadataLog = "raft/" + TestCluster.METADATA_GROUP + "/current/";
-            obstacle = nodes.files(1).blockWrites(metadataLog + "raft-meta.conf");
+            String metadataLog = "raft/" + TestCluster.METADATA_GROUP + "/";
+            obstacle = nodes.files(1).blockWrites(metadataLog + "raft.entries");
             eventually().until(() -> !apply(nodes, 1, plan.getPlanId()).hasError());
             eventually().until(() -> generation(nodes, 1).unfinished().isPresent());
             eventually()

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a node with a replica whose Raft metadata file (term and vote) is missing. */
+/** Tests a node with a replica whose vote file is missing. */
 @Slow("stops and starts nodes")
 class QuarantinedReplicaTest {
     @TempDir
@@ -52,7 +52,7 @@ class QuarantinedReplicaTest {
         assertThat(status.getReady()).isTrue();
         assertThat(status.getQuarantinedList()).singleElement().satisfies(replica -> {
             assertThat(replica.getPartition()).isEqualTo(broken);
-            assertThat(replica.getReason()).contains("raft-meta is missing");
+            assertThat(replica.getReason()).contains("vote is missing");
         });
         assertThat(status.getNoticesList()).singleElement().satisfies(notice -> {
             assertThat(notice.getCode()).isEqualTo(ErrorCode.REPLICA_QUARANTINED.id());

@@ -192,7 +192,7 @@ class JournalSimulationProperties {
             this.id = new PartitionId(PartitionId.toTopicId(new UUID(3, 3L << 32)), number);
             this.directory = Path.of("/raft-" + number);
             node.disk.createDirectories(directory);
-            new SavedLog(number, 0, 0, List.of()).write(node.disk, directory);
+            new SavedLog(number, 0, 0, List.of(), Optional.empty()).write(node.disk, directory);
         }
 
         private PartitionStateMachine machine() {

@@ -4,11 +4,12 @@ import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.raft.host.RaftHost;
-import io.raftlog.raft.workaround.SavedVotes;
+import io.raftlog.raft.journal.VoteFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests recovery after a full disk has torn the vote files of all members of a group. */
+/** Tests recovery after one copy of the vote, and both of Ratis' own files, were torn on all members of a group. */
 class TornVotesTest {
     private static final UUID GROUP = new UUID(17, 42);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -43,24 +44,18 @@ class TornVotesTest {
             for (int command = 0; command < COMMANDS - 1; command++) {
                 submit(hosts.get(command % hosts.size()), command);
             }
-            // Force later elections, to test that voting itself writes the vote backup. In the first term, the
-            // membership change writes it anyway.
             elect(hosts.get(1));
             elect(hosts.get(2));
             submit(hosts.get(0), COMMANDS - 1);
             awaitAll(COMMANDS);
             copy(live, torn);
         });
-        assertThat(Stream.of(1, 2, 3).filter(node -> SavedVotes.hasVoted(torn.resolve(node + "/" + GROUP))))
-                .hasSizeGreaterThan(1)
-                .allSatisfy(node -> assertThat(SavedVotes.differences(torn.resolve(node + "/" + GROUP)))
-                        .isEmpty());
         for (int node = 1; node <= 3; node++) {
-            Path current = torn.resolve(node + "/" + GROUP + "/current");
-            tear(current.resolve("raft-meta"), node);
-            tear(current.resolve("raft-meta.conf"), node);
+            Path group = torn.resolve(node + "/" + GROUP);
+            Files.write(group.resolve(VoteFile.FILE), new byte[VoteFile.COPY_BYTES], StandardOpenOption.WRITE);
+            tear(group.resolve("current/raft-meta"), node);
+            tear(group.resolve("current/raft-meta.conf"), node);
         }
-
         applied.clear();
         run(torn, hosts -> {
             assertThat(hosts).allSatisfy(host -> assertThat(host.quarantined()).isEmpty());

@@ -14,7 +14,7 @@ final class Checksums {
     static final int BATCH_CRC_AT = 17;
     private static final int MARK_SLOT_SPACING = 512;
     private static final int MARK_SLOT_BYTES = 56;
-    private static final int VOTE_SLOT_BYTES = 8 << 10;
+    private static final int VOTE_SLOT_BYTES = 4 << 10;
     /** The position of the length field in a {@code ChecksummedFile}. */
     private static final int FILE_LENGTH_AT = 6;
 
@@ -41,7 +41,7 @@ final class Checksums {
             ofBatches(bytes);
         } else if (name.equals("durable.mark")) {
             ofSlots(bytes, MARK_SLOT_SPACING, MARK_SLOT_BYTES);
-        } else if (name.equals("votes.copy")) {
+        } else if (name.equals("vote")) {
             ofSlots(bytes, VOTE_SLOT_BYTES, VOTE_SLOT_BYTES);
         } else if (name.equals("halted")) {
             ofHaltNote(bytes);

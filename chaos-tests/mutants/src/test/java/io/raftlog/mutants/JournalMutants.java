@@ -6,7 +6,7 @@ import static io.raftlog.mutants.TestModule.RAFT_LOG;
 
 import java.util.List;
 
-/** Mutants of the journal that the Raft logs of a node share. */
+/** Mutants of the journal and of the vote file. */
 final class JournalMutants {
     private static final String JOURNAL = "io.raftlog.raft.journal.";
     private static final String DISK = "io.raftlog.log.disk.";
@@ -60,6 +60,20 @@ final class JournalMutants {
                             .isLeftOut()),
                     simulation(LOST)),
             new Mutant(
+                    "M25-second",
+                    "a second vote in a term overwrites the first",
+                    List.of(in(JOURNAL + "VoteFile", "save")
+                            .calls(JOURNAL + "Vote", "follows")
+                            .becomes(JOURNAL + "JournalBugs#anyVoteFollows")),
+                    votes("the vote of a term")),
+            new Mutant(
+                    "M25-copy",
+                    "a damaged copy of the vote is not written again",
+                    List.of(in(JOURNAL + "VoteFile", "open")
+                            .calls(JOURNAL + "VoteFile", "writeCopy")
+                            .isLeftOut()),
+                    votes("both copies|term after a restart|the vote of a term")),
+            new Mutant(
                     "M3-restore",
                     "journaled data is not written back to the segments after a power cut",
                     List.of(in(JOURNAL + "JournalRecovery", "checkData")
@@ -68,6 +82,11 @@ final class JournalMutants {
                     simulation(LOST)));
 
     private JournalMutants() {}
+
+    private static Detector votes(String expectedFailure) {
+        return new Detector(
+                RAFT_LOG, JOURNAL + "VoteFileProperties", "atMostOneVoteIsSentInEachTerm", PURE, expectedFailure);
+    }
 
     private static Detector simulation(String expectedFailure) {
         return new Detector(

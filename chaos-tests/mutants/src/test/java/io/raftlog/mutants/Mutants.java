@@ -346,18 +346,6 @@ final class Mutants {
                             "a definitely failed batch is not in the log"),
                     simulation("refused records are not in the log")),
             new Mutant(
-                    "M25-copy",
-                    "a second vote in a term overwrites the first",
-                    List.of(in(RAFT + "workaround.VoteBackup", "settle")
-                            .calls(RAFT + "workaround.Vote", "isForgottenBy")
-                            .becomes(RAFT + "gate.GateBugs#neverForgotten")),
-                    new Detector(
-                            RAFT_LOG,
-                            RAFT + "gate.VoteBackupProperties",
-                            "atMostOneVoteIsSentInEachTerm",
-                            PURE,
-                            " after term")),
-            new Mutant(
                     "M25-unchecked",
                     "a vote is sent without checking the earlier votes of its term",
                     List.of(in(RAFT + "transport.PeerCalls", "vote")

@@ -82,8 +82,7 @@ public final class LogLevels {
         } else if (!LogLevelConfig.VALID_LOG_LEVELS.contains(operation.value())) {
             throw invalidConfig(operation.value() + " is not one of " + new TreeSet<>(LogLevelConfig.VALID_LOG_LEVELS));
         }
-        // Logback has no FATAL, so use ERROR. Using OFF instead would hide the Ratis errors on which a node halts (see
-        // RatisErrors).
+        // Logback has no FATAL, so use ERROR. OFF would also hide why a node halts.
         return LogLevelConfig.FATAL_LOG_LEVEL.equals(operation.value())
                 ? Level.ERROR
                 : Level.toLevel(operation.value());

@@ -4,7 +4,6 @@ import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.EntryPosition;
-import io.raftlog.raft.workaround.VoteFiles;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -28,19 +27,11 @@ final class CleanShutdown {
 
     static final int VERSION = 1;
     static final String FILE = "clean-shutdown";
-    private static final int GROUP_BYTES = 4 * Long.BYTES + Integer.BYTES;
+    private static final int GROUP_BYTES = 4 * Long.BYTES;
 
     private final Disk disk;
     private final Path raftDirectory;
     private final ChecksummedFile file;
-
-    /**
-     * State of a group's closed Raft log.
-     *
-     * @param last the log's last entry; {@code NONE} if the log was empty
-     * @param votesCrc see {@link VoteFiles#crc}
-     */
-    record GroupState(EntryPosition last, int votesCrc) {}
 
     CleanShutdown(Disk disk, Path raftDirectory) {
         this.disk = disk;
@@ -49,25 +40,24 @@ final class CleanShutdown {
     }
 
     /** Writes the file and makes it durable. */
-    void write(Map<UUID, GroupState> groups) throws IOException {
+    void write(Map<UUID, EntryPosition> groups) throws IOException {
         var content = ByteBuffer.allocate(groups.size() * GROUP_BYTES);
-        groups.forEach((group, state) -> content.putLong(group.getMostSignificantBits())
+        groups.forEach((group, last) -> content.putLong(group.getMostSignificantBits())
                 .putLong(group.getLeastSignificantBits())
-                .putLong(state.last().term())
-                .putLong(state.last().index())
-                .putInt(state.votesCrc()));
+                .putLong(last.term())
+                .putLong(last.index()));
         file.write(content.flip());
     }
 
     /** Reads the file and durably deletes it. Returns an empty map if the node was not shut down cleanly. */
-    Map<UUID, GroupState> readAndDelete() throws IOException {
-        var groups = new HashMap<UUID, GroupState>();
+    Map<UUID, EntryPosition> readAndDelete() throws IOException {
+        var groups = new HashMap<UUID, EntryPosition>();
         try {
             ByteBuffer content = file.read().orElse(ByteBuffer.allocate(0));
             while (content.hasRemaining()) {
                 groups.put(
                         new UUID(content.getLong(), content.getLong()),
-                        new GroupState(new EntryPosition(content.getLong(), content.getLong()), content.getInt()));
+                        new EntryPosition(content.getLong(), content.getLong()));
             }
         } catch (CorruptLogException | BufferUnderflowException e) {
             LOG.warn(

@@ -5,10 +5,12 @@ import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.journal.SavedLog;
+import io.raftlog.raft.journal.VoteFile;
 import io.raftlog.raft.workaround.StoredMembers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * Decides whether a replica may be opened. The durable mark, the clean-shutdown file and the cluster's metadata show
@@ -22,8 +24,6 @@ final class GateDecision {
     /** The last entry included in the checkpoint. */
     private final EntryPosition base;
 
-    private final VoteRepair votes;
-
     /**
      * An entry that the log must have.
      *
@@ -35,7 +35,6 @@ final class GateDecision {
         this.scan = scan;
         this.lowerBounds = lowerBounds;
         this.base = lowerBounds.restored().last();
-        this.votes = VoteRepair.of(scan, lowerBounds.votes(), lastTerm());
     }
 
     static GateVerdict decide(RaftLogScan scan, LogLowerBounds lowerBounds) {
@@ -45,23 +44,17 @@ final class GateDecision {
     }
 
     private Optional<String> quarantineReason() {
-        return scan.blank()
-                ? lostEverything().or(votes::problem)
-                : unreadableLog()
-                        .or(votes::problem)
-                        .or(this::lostVotes)
-                        .or(this::lostBeginning)
-                        .or(this::lostEntries)
-                        .or(this::lostRecords)
-                        .or(this::lostHistory)
-                        .or(this::ambiguousDamage)
-                        .or(this::changedVotes)
-                        .or(this::conflictingMembers);
-    }
-
-    /** Returns the term of the replica's last entry, which is a lower bound for its current term. */
-    private long lastTerm() {
-        return Math.max(scan.last().term(), base.term());
+        return scan.unreadable()
+                .or(() -> scan.blank()
+                        ? lostEverything()
+                        : missingFile()
+                                .or(this::lostVotes)
+                                .or(this::lostBeginning)
+                                .or(this::lostEntries)
+                                .or(this::lostRecords)
+                                .or(this::lostHistory)
+                                .or(this::ambiguousDamage)
+                                .or(this::unusableMembers));
     }
 
     private List<Claim> claims() {
@@ -72,7 +65,6 @@ final class GateDecision {
         }
         lowerBounds
                 .cleanShutdown()
-                .map(CleanShutdown.GroupState::last)
                 .filter(last -> !last.isNone())
                 .ifPresent(last -> claims.add(new Claim("the clean shutdown before this start", last)));
         return claims;
@@ -88,10 +80,14 @@ final class GateDecision {
                 : Optional.of("there is no Raft log in " + scan.directory() + ", but a checkpoint of " + base);
     }
 
-    private Optional<String> unreadableLog() {
-        return scan.saved().isPresent()
-                ? Optional.empty()
-                : scan.damage().or(() -> Optional.of(scan.directory().resolve(SavedLog.FILE) + " is missing"));
+    private Optional<String> missingFile() {
+        if (scan.vote().isEmpty()) {
+            return Optional.of(
+                    scan.directory().resolve(VoteFile.FILE) + " is missing, so this replica has forgotten its votes");
+        }
+        return scan.saved().isEmpty()
+                ? Optional.of(scan.directory().resolve(SavedLog.FILE) + " is missing")
+                : Optional.empty();
     }
 
     private Optional<String> lostHistory() {
@@ -103,18 +99,13 @@ final class GateDecision {
                 : Optional.empty();
     }
 
+    /** A term is durable before any entry of it is appended, so an older vote means that the disk has lost writes. */
     private Optional<String> lostVotes() {
-        if (votes.vote().isPresent()) {
-            return Optional.empty();
-        }
-        if (scan.votes().absent()) {
-            return Optional.of(
-                    "raft-meta is missing in " + scan.current() + ", so this replica has forgotten its votes");
-        }
-        return scan.votes().term() < lastTerm()
-                ? Optional.of("raft-meta in " + scan.current() + " has term "
-                        + scan.votes().term() + ", but there are entries of term " + lastTerm())
-                : Optional.empty();
+        long lastTerm = Math.max(scan.last().term(), base.term());
+        return scan.vote()
+                .filter(vote -> vote.term() < lastTerm)
+                .map(vote -> scan.directory().resolve(VoteFile.FILE) + " has " + vote
+                        + ", but there are entries of term " + lastTerm);
     }
 
     private Optional<String> lostBeginning() {
@@ -149,9 +140,10 @@ final class GateDecision {
     private Optional<String> lostRecords() {
         return lowerBounds.mark() instanceof DurableMarkContent.At mark
                         && mark.logId() == scan.log().id()
-                        && mark.sequence() > scan.replayed()
+                        && mark.sequence() > scan.recovered().replayed()
                         && !superseded()
-                ? Optional.of("the Raft log in " + scan.directory() + " ends with journal record " + scan.replayed()
+                ? Optional.of("the Raft log in " + scan.directory() + " ends with journal record "
+                        + scan.recovered().replayed()
                         + " (" + scan.damage().orElse("no damage seen") + "), but the durable mark has record "
                         + mark.sequence())
                 : Optional.empty();
@@ -189,26 +181,17 @@ final class GateDecision {
                 : Optional.empty();
     }
 
-    private Optional<String> changedVotes() {
-        return lowerBounds
-                .cleanShutdown()
-                .filter(state -> !votes.restoresFile()
-                        && state.votesCrc() != scan.votes().crc())
-                .map(state -> "raft-meta or raft-meta.conf in " + scan.current() + " has changed since the node was"
-                        + " stopped");
-    }
-
     /**
-     * Checks whether the membership file contradicts the log. When a leader tells a replica to install a seed, Ratis
-     * writes the leader's configuration to that file, even if it is uncommitted. A later leader may append a different
-     * configuration at the same index. The file then contradicts the log until that entry is applied.
+     * Checks the stored members. A leader that tells a replica to install a seed sends its configuration, even if that is
+     * uncommitted. A later leader may append a different configuration at the same index. The stored members then
+     * contradict the log until that entry is applied.
      */
-    private Optional<String> conflictingMembers() {
-        return scan.votes()
+    private Optional<String> unusableMembers() {
+        List<LogEntryProto> entries = superseded() ? List.of() : scan.log().entries();
+        return scan.log()
                 .members()
-                .filter(members -> !superseded())
-                .flatMap(members -> StoredMembers.conflict(members, scan.log().entries()))
-                .map(conflict -> "raft-meta.conf in " + scan.current() + " " + conflict);
+                .flatMap(members -> StoredMembers.problemWith(members, entries))
+                .map(problem -> scan.directory().resolve(SavedLog.FILE) + ": " + problem);
     }
 
     private boolean endsBeforeCheckpoint() {
@@ -216,25 +199,19 @@ final class GateDecision {
     }
 
     private GateVerdict repair() {
-        var repairs = new ArrayList<>(votes.what());
-        SavedLog log = scan.log();
         if (endsBeforeCheckpoint() || superseded()) {
             // Nothing can be appended to such a log, and none of its entries are needed.
-            log = log.with(base.index() + 1, List.of());
-            if (!scan.last().isNone()) {
-                repairs.add("the Raft log ends with " + scan.last() + ", the checkpoint with " + base
-                        + ": its entries are deleted, and the log continues after the checkpoint");
-            }
-        } else {
-            scan.damage()
-                    .ifPresent(damage -> repairs.add(
-                            "truncated after " + scan.last() + ", where a crash left a torn write: " + damage));
+            return new Open(
+                    scan.log().with(base.index() + 1, List.of()),
+                    Optional.of(scan.last())
+                            .filter(last -> !last.isNone())
+                            .map(last -> "the Raft log ends with " + last + ", the checkpoint with " + base
+                                    + ": its entries are deleted, and the log continues after the checkpoint"));
         }
-        var steps = new ArrayList<RepairStep>();
-        if (!scan.saved().equals(Optional.of(log))) {
-            steps.add(new RepairStep.Save(scan.directory(), log));
-        }
-        steps.addAll(votes.steps());
-        return new Open(steps, repairs);
+        return new Open(
+                scan.log(),
+                scan.damage()
+                        .map(damage ->
+                                "truncated after " + scan.last() + ", where a crash left a torn write: " + damage));
     }
 }

@@ -1,6 +1,7 @@
 package io.raftlog.raft.gate;
 
-import java.util.List;
+import io.raftlog.raft.journal.SavedLog;
+import java.util.Optional;
 
 /** The start gate's decision about a replica. */
 sealed interface GateVerdict {
@@ -8,15 +9,10 @@ sealed interface GateVerdict {
     /**
      * The replica has lost no durable entry.
      *
-     * @param steps what must be written before it is opened
-     * @param repairs descriptions of the steps that repair a torn write or a damaged file, for the node's log
+     * @param log the Raft log to open, which must be saved first
+     * @param repair what was dropped from it, for the node's log; empty if nothing was
      */
-    record Open(List<RepairStep> steps, List<String> repairs) implements GateVerdict {
-        public Open {
-            steps = List.copyOf(steps);
-            repairs = List.copyOf(repairs);
-        }
-    }
+    record Open(SavedLog log, Optional<String> repair) implements GateVerdict {}
 
     /** The replica may have lost acknowledged entries, so it must not vote. */
     record Quarantine(String reason) implements GateVerdict {}

@@ -1,8 +1,8 @@
 package io.raftlog.raft.gate;
 
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
-import io.raftlog.raft.workaround.VoteBackupContent;
 import java.util.Optional;
 
 /**
@@ -13,12 +13,10 @@ import java.util.Optional;
  *
  * @param restored the state machine's restored state; the Raft log need not have the entries that it includes
  * @param cleanShutdown the end of the log when the node was last stopped, if it was stopped cleanly
- * @param votes the backup of the replica's vote
  * @param history what the cluster's metadata says about this replica
  */
 record LogLowerBounds(
         DurableMarkContent mark,
         MachineContent restored,
-        Optional<CleanShutdown.GroupState> cleanShutdown,
-        VoteBackupContent votes,
+        Optional<EntryPosition> cleanShutdown,
         ReplicaHistory history) {}

@@ -5,8 +5,10 @@ import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.journal.JournalRecovery;
+import io.raftlog.raft.journal.JournalRecovery.Recovered;
 import io.raftlog.raft.journal.SavedLog;
-import io.raftlog.raft.workaround.VoteFiles;
+import io.raftlog.raft.journal.Vote;
+import io.raftlog.raft.journal.VoteFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,19 +20,17 @@ import java.util.Optional;
  * <p>Immutable.
  *
  * @param directory the group's directory
- * @param votes Ratis' files with term, vote and members
+ * @param vote the vote; empty if its file is missing or damaged
  * @param saved the log in the directory; empty if it is missing or damaged
- * @param log the saved log with the journal's records, up to any damage; a new log if none is saved
- * @param replayed the sequence up to which the journal had all records of the log
- * @param damage why the saved log cannot be read, or why later entries were dropped
+ * @param recovered the saved log with the journal's records; a new log if none is saved
+ * @param unreadable why the vote or the saved log cannot be read, although the file exists
  */
 record RaftLogScan(
         Path directory,
-        VoteFiles votes,
+        Optional<Vote> vote,
         Optional<SavedLog> saved,
-        SavedLog log,
-        long replayed,
-        Optional<String> damage) {
+        Recovered recovered,
+        Optional<String> unreadable) {
     /**
      * Reads a group's directory, which need not exist. See {@link JournalRecovery#recover} for the other parameters. The
      * only thing that this changes is data that the state machine's files have lost.
@@ -38,36 +38,36 @@ record RaftLogScan(
     static RaftLogScan of(
             Disk disk, Path directory, JournalRecovery journal, ReplicaFiles files, long checkpoint, long committed)
             throws IOException {
-        VoteFiles votes = VoteFiles.read(VoteFiles.current(directory));
-        Optional<SavedLog> saved;
+        Optional<Vote> vote = Optional.empty();
+        Optional<SavedLog> saved = Optional.empty();
+        Optional<String> unreadable = Optional.empty();
         try {
-            saved = Files.isDirectory(directory) ? SavedLog.read(disk, directory) : Optional.empty();
+            if (Files.isDirectory(directory)) {
+                vote = VoteFile.read(disk, directory);
+                saved = SavedLog.read(disk, directory);
+            }
         } catch (CorruptLogException e) {
-            return new RaftLogScan(
-                    directory,
-                    votes,
-                    Optional.empty(),
-                    SavedLog.empty(),
-                    0,
-                    Optional.of(String.valueOf(e.getMessage())));
+            unreadable = Optional.of(String.valueOf(e.getMessage()));
         }
-        JournalRecovery.Recovered recovered =
-                journal.recover(saved.orElseGet(SavedLog::empty), files, checkpoint, committed);
-        return new RaftLogScan(directory, votes, saved, recovered.log(), recovered.replayed(), recovered.damage());
+        Recovered recovered = journal.recover(saved.orElseGet(SavedLog::empty), files, checkpoint, committed);
+        return new RaftLogScan(directory, vote, saved, recovered, unreadable);
     }
 
-    /** Whether the directory has no vote files and no entries, as for a new replica. */
+    /** Whether the replica has neither a term nor a log, as when it is new or its creation was interrupted. */
     boolean blank() {
-        return votes.absent() && log.endIndex() == 0 && damage.isEmpty();
+        return vote.map(Vote.NONE::equals).orElse(saved.isEmpty()) && log().endIndex() == 0 && damage().isEmpty();
+    }
+
+    SavedLog log() {
+        return recovered.log();
+    }
+
+    Optional<String> damage() {
+        return recovered.damage();
     }
 
     /** The last valid entry. */
     EntryPosition last() {
-        return log.last();
-    }
-
-    /** The directory of Ratis' vote and membership files. */
-    Path current() {
-        return VoteFiles.current(directory);
+        return log().last();
     }
 }

@@ -7,14 +7,12 @@ import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.ReplicaHistory;
-import io.raftlog.raft.gate.CleanShutdown.GroupState;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.journal.JournalRecovery;
 import io.raftlog.raft.journal.SavedLog;
-import io.raftlog.raft.workaround.Vote;
-import io.raftlog.raft.workaround.VoteBackup;
-import io.raftlog.raft.workaround.VoteBackupContent;
-import io.raftlog.raft.workaround.VoteFiles;
+import io.raftlog.raft.journal.Vote;
+import io.raftlog.raft.journal.VoteFile;
+import io.raftlog.raft.workaround.RatisFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -48,7 +46,7 @@ public final class StartGate implements AutoCloseable {
     private final Path raftDirectory;
     private final QuarantinedGroups quarantineDirectory;
     private final CleanShutdown cleanShutdown;
-    private final Map<UUID, GroupState> cleanlyStopped;
+    private final Map<UUID, EntryPosition> cleanlyStopped;
     private final DurableMarkWriter marks;
     private final JournalRecovery journal;
     private final Map<UUID, String> quarantined;
@@ -144,36 +142,29 @@ public final class StartGate implements AutoCloseable {
         long committed = marked instanceof DurableMarkContent.At at ? at.entry().index() : Long.MAX_VALUE;
         RaftLogScan scan =
                 RaftLogScan.of(disk, log(groupId), journal, own, restored.last().index(), committed);
-        VoteBackupContent votes = Files.isDirectory(log(groupId))
-                ? VoteBackup.read(disk, log(groupId))
-                : new VoteBackupContent.Unreadable(log(groupId) + " is missing");
-        Optional<GroupState> stopped = Optional.ofNullable(cleanlyStopped.remove(groupId));
-        GateVerdict verdict = GateDecision.decide(scan, new LogLowerBounds(marked, restored, stopped, votes, history));
+        Optional<EntryPosition> stopped = Optional.ofNullable(cleanlyStopped.remove(groupId));
+        GateVerdict verdict = GateDecision.decide(scan, new LogLowerBounds(marked, restored, stopped, history));
         if (!(verdict instanceof GateVerdict.Open open)) {
             quarantine(groupId, ((Quarantine) verdict).reason());
             return Optional.empty();
         }
         logOpening(groupId, scan, marked, open);
-        disk.createDirectories(log(groupId));
-        for (RepairStep step : open.steps()) {
-            step.apply(disk);
-        }
-        // A killed process may have left its last renames in the page cache only.
-        if (stopped.isEmpty() && !scan.blank()) {
+        if (scan.blank()) {
+            createFiles(groupId, open.log());
+        } else if (!scan.saved().equals(Optional.of(open.log()))) {
+            open.log().write(disk, log(groupId));
+        } else if (stopped.isEmpty()) {
+            // A killed process may have left its last rename in the page cache only.
             disk.syncDirectory(log(groupId));
-            disk.syncDirectory(scan.current());
         }
-        // Create the vote backup before Ratis can modify the vote and membership files.
-        VoteBackup.open(disk, log(groupId));
+        RatisFiles.reset(log(groupId));
         DurableMark mark = DurableMark.open(disk, markDirectory);
         marks.register(mark);
         return Optional.of(mark);
     }
 
     private static void logOpening(UUID groupId, RaftLogScan scan, DurableMarkContent mark, GateVerdict.Open verdict) {
-        if (!verdict.repairs().isEmpty()) {
-            LOG.warn("Raft group {}: {}", groupId, String.join("; ", verdict.repairs()));
-        }
+        verdict.repair().ifPresent(repair -> LOG.warn("Raft group {}: {}", groupId, repair));
         if (!scan.blank() && !(mark instanceof DurableMarkContent.At)) {
             LOG.info(
                     "Raft group {} has no readable durable mark; its Raft log is intact and opens with {}",
@@ -184,19 +175,20 @@ public final class StartGate implements AutoCloseable {
     }
 
     /**
-     * Appends entries to the Raft log of a group that has passed this gate but is not open in Ratis; see
-     * {@link ForcedEntries}.
+     * Appends entries to the Raft log of a group that has passed this gate but is not open, as if a leader of a later term
+     * had sent them. This bypasses consensus, so only a recovery from a lost majority may do it. Does nothing if the log
+     * has an entry of that term already, so the call can be repeated after a crash.
      *
      * @param checkpoint the last entry of the state machine's checkpoint
+     * @param entries the entries, still without term and index; the last one is a configuration
      */
     public void append(UUID groupId, EntryPosition checkpoint, long term, List<LogEntryProto> entries)
             throws IOException {
-        RaftLogScan scan =
-                RaftLogScan.of(disk, log(groupId), journal, () -> log(groupId), Long.MAX_VALUE, Long.MAX_VALUE);
-        for (RepairStep step : ForcedEntries.plan(scan, checkpoint, term, entries)) {
-            step.apply(disk);
+        SavedLog saved = SavedLog.read(disk, log(groupId)).orElseThrow();
+        if (Math.max(saved.last().term(), checkpoint.term()) < term) {
+            VoteFile.open(disk, log(groupId)).save(new Vote(term, ""));
+            saved.followedBy(term, entries).write(disk, log(groupId));
         }
-        VoteBackup.open(disk, log(groupId));
     }
 
     /** Durably creates an empty Raft log whose replica begins in the given term, without a vote. */
@@ -204,12 +196,16 @@ public final class StartGate implements AutoCloseable {
         if (Files.exists(log(groupId))) {
             throw new IOException("group " + groupId + " already has a Raft log");
         }
-        disk.createDirectories(log(groupId));
-        SavedLog.empty().write(disk, log(groupId));
-        Path vote = VoteFiles.vote(VoteFiles.current(log(groupId)));
-        new RepairStep.Replace(vote, new Vote(term, "").raftMeta()).apply(disk);
+        createFiles(groupId, SavedLog.empty()).save(new Vote(term, ""));
         cleanlyStopped.remove(groupId);
-        VoteBackup.open(disk, log(groupId));
+    }
+
+    /** The vote comes first, because a saved log without a vote means that the vote was lost. */
+    private VoteFile createFiles(UUID groupId, SavedLog empty) throws IOException {
+        disk.createDirectories(log(groupId));
+        VoteFile votes = VoteFile.open(disk, log(groupId));
+        empty.write(disk, log(groupId));
+        return votes;
     }
 
     /** Moves a group's Raft log to quarantine, durably, so that it is not opened. */
@@ -240,14 +236,10 @@ public final class StartGate implements AutoCloseable {
 
     /** Writes the clean-shutdown file. Must be called only after the Raft logs of these groups were saved and closed. */
     public void stopped(Set<UUID> groups) throws IOException {
-        var states = new HashMap<UUID, GroupState>();
+        var states = new HashMap<UUID, EntryPosition>();
         for (UUID groupId : groups) {
-            Path current = VoteFiles.current(log(groupId));
-            if (Files.isDirectory(current)) {
-                disk.syncDirectory(current);
-                EntryPosition last =
-                        SavedLog.read(disk, log(groupId)).map(SavedLog::last).orElse(EntryPosition.NONE);
-                states.put(groupId, new GroupState(last, VoteFiles.read(current).crc()));
+            if (Files.isDirectory(log(groupId))) {
+                SavedLog.read(disk, log(groupId)).ifPresent(saved -> states.put(groupId, saved.last()));
             }
         }
         cleanShutdown.write(states);

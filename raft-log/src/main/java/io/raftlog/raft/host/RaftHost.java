@@ -21,6 +21,7 @@ import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.checkpoint.Checkpointer;
 import io.raftlog.raft.election.ElectionTrigger;
 import io.raftlog.raft.election.LeaderlessGroupMonitor;
+import io.raftlog.raft.journal.Vote;
 import io.raftlog.raft.machine.RatisStateMachine;
 import io.raftlog.raft.ratis.ProposalRouter;
 import io.raftlog.raft.transport.PeerIds;
@@ -32,7 +33,6 @@ import io.raftlog.raft.workaround.BoundedClose;
 import io.raftlog.raft.workaround.ExpectedCloses;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
-import io.raftlog.raft.workaround.RatisErrors;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -125,7 +125,6 @@ public final class RaftHost implements AutoCloseable {
     private final ElectionTrigger elections;
     private final LeaderlessGroupMonitor leaderlessGroups;
     private final Watchdog watchdog;
-    private final AutoCloseable ratisErrors;
     private final RatisMembership membership;
     private final LeadershipTransfers transfers;
     private final RaftPeers peers;
@@ -169,7 +168,6 @@ public final class RaftHost implements AutoCloseable {
         this.leaderlessGroups = new LeaderlessGroupMonitor(elections, activity);
         this.watchdog =
                 new Watchdog(new GroupProgressReader(server, activity, closes::expects)::read, config.failStop());
-        this.ratisErrors = RatisErrors.haltOn(server.getId() + "@", config.failStop(), closes);
         var requests = new AdminRequests(server);
         this.transfers = new LeadershipTransfers(requests);
         this.peers = new RaftPeers((PeerTransport) server.getServerRpc());
@@ -244,7 +242,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private boolean confirmsVote(RaftGroupId groupId, long term, RaftPeerId votedFor) throws IOException {
-        return ((RatisStateMachine) server.getDivision(groupId).getStateMachine()).confirmsVote(term, votedFor);
+        return ((RatisStateMachine) server.getDivision(groupId).getStateMachine())
+                .vote()
+                .equals(new Vote(term, votedFor.toString()));
     }
 
     /**
@@ -456,14 +456,5 @@ public final class RaftHost implements AutoCloseable {
             gate.close();
         }
         machines.close();
-        stopListening();
-    }
-
-    private void stopListening() throws IOException {
-        try {
-            ratisErrors.close();
-        } catch (Exception e) {
-            throw new IOException("cannot stop listening to Ratis' errors", e);
-        }
     }
 }

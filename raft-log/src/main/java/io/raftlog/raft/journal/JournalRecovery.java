@@ -142,7 +142,8 @@ public final class JournalRecovery {
         }
         files.force();
         long sequence = later.isEmpty() ? saved.sequence() : later.lastKey();
-        return new Recovered(new SavedLog(saved.id(), sequence, saved.startIndex(), entries), replayed, damage);
+        return new Recovered(
+                new SavedLog(saved.id(), sequence, saved.startIndex(), entries, saved.members()), replayed, damage);
     }
 
     /** Applies records to {@code entries}, and notes each entry's record in {@code sources}. Returns the last sequence. */

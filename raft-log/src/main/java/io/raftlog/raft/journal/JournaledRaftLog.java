@@ -10,6 +10,7 @@ import java.util.function.LongSupplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.metrics.RaftLogMetrics;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.LogEntryHeader;
@@ -30,18 +31,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Closing it only refuses further calls; the {@code ReplicaLog} is closed by its owner.
  */
 public final class JournaledRaftLog extends RaftLogBase {
-    /** The replica that the log belongs to. */
-    public interface Replica {
-        /** The state machine's part of each entry. */
-        StateMachine.DataApi data();
+    /** The state machine of the replica that the log belongs to. It also keeps the vote. */
+    public interface Replica extends StateMachine {
 
-        RaftStorageMetadata loadVote() throws IOException;
+        Vote vote();
 
-        /** Returns once the term and the vote are durable. */
-        void saveVote(RaftStorageMetadata vote) throws IOException;
+        /** See {@link VoteFile#save}. */
+        void saveVote(Vote vote);
 
         /** Halts the node, because the log could not be written. */
-        void logFailed(IOException cause);
+        void logFailed(Exception cause);
     }
 
     private final ReplicaLog log;
@@ -68,6 +67,7 @@ public final class JournaledRaftLog extends RaftLogBase {
             throw new IOException(getName() + " has the entries from " + log.startIndex() + " up to " + log.endIndex()
                     + ", which do not continue the checkpoint of entry " + snapshotIndex);
         }
+        log.members().ifPresent(consumer);
         log.entries(log.startIndex(), log.endIndex()).forEach(consumer);
         log.onFlush(sequence -> owner.flushed());
     }
@@ -198,13 +198,14 @@ public final class JournaledRaftLog extends RaftLogBase {
     }
 
     @Override
-    public void persistMetadata(RaftStorageMetadata vote) throws IOException {
-        replica.saveVote(vote);
+    public void persistMetadata(RaftStorageMetadata vote) {
+        replica.saveVote(new Vote(vote.getTerm(), vote.getVotedFor().toString()));
     }
 
     @Override
-    public RaftStorageMetadata loadMetadata() throws IOException {
-        return replica.loadVote();
+    public RaftStorageMetadata loadMetadata() {
+        Vote vote = replica.vote();
+        return RaftStorageMetadata.valueOf(vote.term(), RaftPeerId.valueOf(vote.votedFor()));
     }
 
     @Override

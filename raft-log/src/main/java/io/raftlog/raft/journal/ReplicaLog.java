@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -51,6 +52,7 @@ public final class ReplicaLog {
     /** The appends up to this sequence are durable, or superseded by a seed. */
     private long flushedSequence;
 
+    private Optional<LogEntryProto> members;
     private boolean closed;
 
     /** Held while the log is saved. If both locks are needed, this one is taken first. */
@@ -71,6 +73,7 @@ public final class ReplicaLog {
         this.id = saved.id();
         this.entries = new ArrayList<>(saved.entries());
         this.startIndex = saved.startIndex();
+        this.members = saved.members();
         this.flushIndex = saved.endIndex() - 1;
         this.sequence = saved.sequence();
         this.flushedSequence = sequence;
@@ -254,7 +257,7 @@ public final class ReplicaLog {
     }
 
     private synchronized SavedLog durableFrom(long index) {
-        return new SavedLog(id, flushedSequence, index, entries(index, flushIndex + 1));
+        return new SavedLog(id, flushedSequence, index, entries(index, flushIndex + 1), members);
     }
 
     private void save(SavedLog state) throws IOException {
@@ -302,6 +305,32 @@ public final class ReplicaLog {
                 flushedSequence = sequence;
             }
             save(durableFrom(index + 1));
+        }
+    }
+
+    /** See {@link SavedLog#members}. */
+    public synchronized Optional<LogEntryProto> members() {
+        return members;
+    }
+
+    /**
+     * Notes a configuration entry that was applied or came with a seed. It is durable on return, unless it only repeats the
+     * members at a later index, as the first entry of each term does.
+     */
+    public void setMembers(LogEntryProto configuration) throws IOException {
+        // Most calls must not wait for a save that is in progress.
+        synchronized (this) {
+            boolean repeats = members.filter(before -> before.getIndex() <= configuration.getIndex()
+                            && before.getConfigurationEntry().equals(configuration.getConfigurationEntry()))
+                    .isPresent();
+            members = Optional.of(configuration);
+            if (repeats) {
+                return;
+            }
+        }
+        synchronized (saveLock) {
+            requireOpen();
+            save(durableFrom(startIndex()));
         }
     }
 

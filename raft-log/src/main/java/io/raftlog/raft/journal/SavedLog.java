@@ -16,10 +16,11 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * A group's whole Raft log without entry data, as one {@link ChecksummedFile} that is replaced atomically:
+ * A group's whole Raft log without entry data, and its members, as one {@link ChecksummedFile} that is replaced atomically:
  *
  * <pre>
- *   id 8 | sequence 8 | start index 8 | for each entry: length 4 | LogEntryProto
+ *   id 8 | sequence 8 | start index 8 | members | entry…
+ *   members, entry:  length 4 | LogEntryProto
  * </pre>
  *
  * <p>Immutable.
@@ -29,8 +30,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  * @param sequence the last journal record that this state supersedes
  * @param startIndex the index of the first entry, or of the next entry if there is none
  * @param entries the entries, with consecutive indexes
+ * @param members the last configuration entry that was applied or came with a seed, because the log may no longer have it
  */
-public record SavedLog(long id, long sequence, long startIndex, List<LogEntryProto> entries) {
+public record SavedLog(
+        long id, long sequence, long startIndex, List<LogEntryProto> entries, Optional<LogEntryProto> members) {
     public static final String FILE = "raft.entries";
 
     /** The ASCII bytes {@code RLEN}. */
@@ -46,7 +49,7 @@ public record SavedLog(long id, long sequence, long startIndex, List<LogEntryPro
 
     /** Returns the log of a new replica. */
     public static SavedLog empty() {
-        return new SavedLog(IDS.nextLong(), 0, 0, List.of());
+        return new SavedLog(IDS.nextLong(), 0, 0, List.of(), Optional.empty());
     }
 
     /**
@@ -68,33 +71,42 @@ public record SavedLog(long id, long sequence, long startIndex, List<LogEntryPro
             if (sequence < 0 || sequence > Long.MAX_VALUE / 2 || startIndex < 0) {
                 throw new CorruptLogException(file, 0, "has sequence " + sequence + " and start index " + startIndex);
             }
+            Optional<LogEntryProto> members =
+                    Optional.of(decodeEntry(bytes)).filter(LogEntryProto::hasConfigurationEntry);
             var entries = new ArrayList<LogEntryProto>();
             for (long term = 0; bytes.hasRemaining(); ) {
-                int length = bytes.getInt();
-                var entry = LogEntryProto.parseFrom(bytes.slice(bytes.position(), length));
+                LogEntryProto entry = decodeEntry(bytes);
                 if (entry.getIndex() != startIndex + entries.size() || entry.getTerm() < term) {
                     throw new CorruptLogException(file, bytes.position(), positionOf(entry) + " is out of order");
                 }
-                bytes.position(bytes.position() + length);
                 entries.add(entry);
                 term = entry.getTerm();
             }
-            return new SavedLog(id, sequence, startIndex, entries);
+            return new SavedLog(id, sequence, startIndex, entries, members);
         } catch (BufferUnderflowException | IndexOutOfBoundsException | InvalidProtocolBufferException e) {
             throw new CorruptLogException(file, bytes.position(), "an entry cannot be decoded: " + e);
         }
     }
 
+    private static LogEntryProto decodeEntry(ByteBuffer bytes) throws InvalidProtocolBufferException {
+        int length = bytes.getInt();
+        var entry = LogEntryProto.parseFrom(bytes.slice(bytes.position(), length));
+        bytes.position(bytes.position() + length);
+        return entry;
+    }
+
     /** Replaces the file in a group's existing directory, durably. The data of all entries must be durable already. */
     public void write(Disk disk, Path directory) throws IOException {
-        int entryBytes = entries.stream()
+        var all = new ArrayList<>(entries);
+        all.add(0, members.orElse(LogEntryProto.getDefaultInstance()));
+        int entryBytes = all.stream()
                 .mapToInt(entry -> Integer.BYTES + entry.getSerializedSize())
                 .sum();
         ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + entryBytes)
                 .putLong(id)
                 .putLong(sequence)
                 .putLong(startIndex);
-        entries.forEach(entry -> bytes.putInt(entry.getSerializedSize()).put(entry.toByteArray()));
+        all.forEach(entry -> bytes.putInt(entry.getSerializedSize()).put(entry.toByteArray()));
         fileIn(disk, directory).write(bytes.flip());
     }
 
@@ -121,7 +133,20 @@ public record SavedLog(long id, long sequence, long startIndex, List<LogEntryPro
 
     /** Returns the same log with other entries. */
     public SavedLog with(long newStartIndex, List<LogEntryProto> newEntries) {
-        return new SavedLog(id, sequence, newStartIndex, newEntries);
+        return new SavedLog(id, sequence, newStartIndex, newEntries, members);
+    }
+
+    /** Returns the same log with entries of a later term appended. The last one must be a configuration. */
+    public SavedLog followedBy(long term, List<LogEntryProto> more) {
+        var all = new ArrayList<>(entries);
+        for (LogEntryProto entry : more) {
+            all.add(entry.toBuilder()
+                    .setTerm(term)
+                    .setIndex(startIndex + all.size())
+                    .build());
+        }
+        // The members of a joining replica may have an index beyond the end of the log, and the highest index wins.
+        return new SavedLog(id, sequence, startIndex, all, Optional.of(all.get(all.size() - 1)));
     }
 
     static EntryPosition positionOf(LogEntryProto entry) {

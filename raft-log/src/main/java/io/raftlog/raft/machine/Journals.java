@@ -18,7 +18,6 @@ import java.util.function.LongConsumer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.jspecify.annotations.Nullable;
 
@@ -86,31 +85,13 @@ public final class Journals implements AutoCloseable {
                         division.getRaftServer().getProperties(),
                         () -> snapshotIndex(machine.getLatestSnapshot()),
                         log,
-                        new Replica(machine, storage),
+                        machine,
                         owner));
         return log;
     }
 
     private static long snapshotIndex(@Nullable SnapshotInfo checkpoint) {
         return checkpoint == null ? RaftLog.INVALID_LOG_INDEX : checkpoint.getIndex();
-    }
-
-    private record Replica(RatisStateMachine data, RaftStorage storage) implements JournaledRaftLog.Replica {
-        @Override
-        public RaftStorageMetadata loadVote() throws IOException {
-            return storage.getMetadataFile().getMetadata();
-        }
-
-        @Override
-        public void saveVote(RaftStorageMetadata vote) throws IOException {
-            storage.getMetadataFile().persist(vote);
-            data.settleDirectory();
-        }
-
-        @Override
-        public void logFailed(IOException cause) {
-            data.logFailed(cause);
-        }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftlog.raft.machine;
 
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.GroupActivity;
@@ -10,7 +11,10 @@ import io.raftlog.raft.checkpoint.Checkpointer;
 import io.raftlog.raft.checkpoint.GroupCheckpoints;
 import io.raftlog.raft.gate.DurableMark;
 import io.raftlog.raft.journal.EntryData;
+import io.raftlog.raft.journal.JournaledRaftLog;
 import io.raftlog.raft.journal.ReplicaLog;
+import io.raftlog.raft.journal.Vote;
+import io.raftlog.raft.journal.VoteFile;
 import io.raftlog.raft.ratis.Bytes;
 import io.raftlog.raft.ratis.Proposal;
 import io.raftlog.raft.ratis.ProposalRouter;
@@ -58,7 +62,8 @@ import org.jspecify.annotations.Nullable;
  * Connects a {@link ReplicatedStateMachine} to Ratis' callbacks, and halts the process on errors that Ratis would
  * ignore.
  */
-public class RatisStateMachine extends BaseStateMachine implements AppendValidator, EntryData {
+public class RatisStateMachine extends BaseStateMachine
+        implements AppendValidator, EntryData, JournaledRaftLog.Replica {
     private static final int MAX_REASON_LENGTH = 500;
 
     /** Opens a group's Raft log, and hands it to Ratis. */
@@ -80,8 +85,8 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     private Runnable unregisterTimer = () -> {};
     private GroupActivity activity = new GroupActivity(System::nanoTime);
     private volatile @Nullable GroupCheckpoints checkpoints;
-    /** The group's directory; empty until the group is initialized. */
-    private volatile Optional<GroupDirectory> directory = Optional.empty();
+    /** Null until the group is initialized, as is {@link #log}. */
+    private volatile @Nullable VoteFile votes;
     /** The last term in which this replica was elected; -1 if it never was. */
     private volatile long electedTerm = -1;
     /**
@@ -119,7 +124,7 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
     @Override
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage) throws IOException {
         super.initialize(server, groupId, storage);
-        directory = Optional.of(GroupDirectory.open(storage.getStorageDir()));
+        votes = VoteFile.open(new LocalDisk(), storage.getStorageDir().getRoot().toPath());
         getLifeCycle().transition(LifeCycle.State.STARTING);
         var opened = new RatisGroup(server, groupId, clusterLevel, this::wakeCheck);
         group = opened;
@@ -165,32 +170,27 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         return open == null || open.last().getIndex() < 0 ? null : new FileListSnapshotInfo(List.of(), open.last());
     }
 
-    /** Makes the files that Ratis created or renamed in the group's directory durable. Halts the process on failure. */
-    final void settleDirectory() {
-        directory.ifPresent(known -> orHalt("sync of the Raft log's directory", known::settle));
+    @Override
+    public final Vote vote() {
+        VoteFile file = votes;
+        return file == null ? Vote.NONE : file.vote();
     }
 
-    /** Makes the current vote and its backup durable. Halts the process on failure. */
-    final void settleVotes() {
-        directory.ifPresent(known -> orHalt("making a vote durable", known::settleVotes));
-    }
-
-    /**
-     * Makes the current vote durable, then returns whether this replica voted for {@code votedFor} in {@code term}.
-     * Halts the process on an I/O failure.
-     */
-    public final boolean confirmsVote(long term, RaftPeerId votedFor) {
-        var confirmed = new AtomicBoolean();
-        directory.ifPresent(known ->
-                orHalt("making a vote durable", () -> confirmed.set(known.confirmsVote(term, votedFor.toString()))));
-        return confirmed.get();
+    @Override
+    public final void saveVote(Vote vote) {
+        orHalt("making a vote durable", () -> Objects.requireNonNull(votes).save(vote));
     }
 
     /** Called by the apply thread for a configuration entry. Each leader begins its term with such an entry. */
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
         orHalt("installing the workarounds for Ratis", group()::installWorkarounds);
-        directory.ifPresent(known -> orHalt("making the members durable", () -> known.membersWritten(members)));
+        LogEntryProto entry = LogEntryProto.newBuilder()
+                .setTerm(term)
+                .setIndex(index)
+                .setConfigurationEntry(members)
+                .build();
+        orHalt("making the members durable", () -> Objects.requireNonNull(log).setMembers(entry));
     }
 
     public final RatisGroup group() {
@@ -405,10 +405,8 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
             activity.leaderElected(group().id(), PeerIds.nodeId(newLeader));
         } else {
             activity.leaderElected(group().id(), PeerIds.nodeId(newLeader));
-            // A new leader's vote for itself must be durable before it appends an entry of its term.
-            settleVotes();
             orHalt("election", this::requireElected);
-            // This check comes last because it may throw and abort the leader's start. The steps above are needed even
+            // This check comes last because it may throw and abort the leader's start. The step above is needed even
             // then: Ratis appends the term's first entry even when it stops a leader.
             ClosingLeader.requireOpen(group().info());
         }
@@ -451,7 +449,6 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         }
         machine.leaderLost();
         Optional.ofNullable(groupUuid()).ifPresent(activity::closed);
-        mark.close();
     }
 
     /**
@@ -464,6 +461,7 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
             if (open != null) {
                 open.close();
             }
+            mark.close();
         } catch (IOException | RuntimeException e) {
             logFailed(e);
         } finally {
@@ -471,7 +469,8 @@ public class RatisStateMachine extends BaseStateMachine implements AppendValidat
         }
     }
 
-    final void logFailed(Exception cause) {
+    @Override
+    public final void logFailed(Exception cause) {
         failStop.halt(groupUuid(), "writing the Raft log failed", cause);
     }
 

@@ -6,8 +6,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 
 /**
  * Ensures that a vote is sent only if it is durable and is the replica's only vote in its term (Raft §5.2). Ratis
- * guarantees neither. It renames a new {@code raft-meta} into place even if the write failed, and does not sync the
- * directory. It also lets a replica that starts an election vote for another candidate in the same term.
+ * lets a replica that starts an election vote for another candidate in the same term.
  *
  * <p>Thread-safe.
  */

@@ -5,7 +5,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Predicate;
 
 /**
  * Tracks the groups that are being closed deliberately, so that any other close can be treated as a failure.
@@ -61,10 +60,5 @@ public final class ExpectedCloses {
 
     public boolean expects(UUID groupId) {
         return all || groups.contains(groupId);
-    }
-
-    /** Whether any group that matches the predicate is being deleted. A failed write to such a group is harmless. */
-    boolean expectsDeletionOf(Predicate<UUID> group) {
-        return deleted.stream().anyMatch(group);
     }
 }

@@ -7,10 +7,7 @@ import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
  * Checks a configuration entry that was read from disk. The check is needed because, if Ratis cannot load the members
@@ -19,24 +16,16 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
 public final class StoredMembers {
     private StoredMembers() {}
 
-    /**
-     * Describes a conflict between the stored members and the log's configuration entry at the same index; empty if
-     * there is none. Ratis cannot load a group with such a conflict.
-     *
-     * @param stored a valid configuration entry, serialized
-     */
-    public static Optional<String> conflict(ByteString stored, List<LogEntryProto> inLog) {
-        try {
-            RaftConfiguration members = LogProtoUtils.toRaftConfiguration(LogEntryProto.parseFrom(stored));
-            return inLog.stream()
-                    .filter(entry -> entry.getIndex() == members.getLogEntryIndex()
-                            && entry.hasConfigurationEntry()
-                            && !LogProtoUtils.toRaftConfiguration(entry).equals(members))
-                    .findAny()
-                    .map(entry -> "has other members than entry " + entry.getIndex() + " of the Raft log");
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalArgumentException(e);
-        }
+    /** Returns why Ratis could not load the stored members together with the log's entries; empty if it can. */
+    public static Optional<String> problemWith(LogEntryProto stored, List<LogEntryProto> inLog) {
+        return problemWith(stored)
+                .or(() -> inLog.stream()
+                        .filter(entry -> entry.getIndex() == stored.getIndex()
+                                && entry.hasConfigurationEntry()
+                                && !LogProtoUtils.toRaftConfiguration(entry)
+                                        .equals(LogProtoUtils.toRaftConfiguration(stored)))
+                        .findAny()
+                        .map(entry -> "its members differ from those of entry " + entry.getIndex()));
     }
 
     /**

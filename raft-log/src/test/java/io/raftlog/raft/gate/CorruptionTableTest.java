@@ -6,7 +6,7 @@ import static io.raftlog.raft.gate.CorruptionTableTest.Outcome.QUARANTINED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.raft.ReplicaHistory;
-import io.raftlog.raft.workaround.VoteBackup;
+import io.raftlog.raft.journal.VoteFile;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -97,55 +97,26 @@ class CorruptionTableTest {
                 new Row("journal truncated", files -> files.truncate(files.journal(), 1_000), QUARANTINED, INTACT),
                 new Row("journal deleted", files -> Files.delete(files.journal()), QUARANTINED, INTACT),
                 new Row("a torn batch after the last one", files -> files.appendTornBatch(), INTACT),
-                new Row("term raised in raft-meta", files -> files.setTerm(95), INTACT, QUARANTINED),
-                new Row("term lowered in raft-meta", files -> files.setTerm(1), QUARANTINED),
-                new Row("vote changed in raft-meta", files -> files.voteFor("n9"), INTACT, QUARANTINED),
-                new Row("raft-meta empty", files -> files.empty(files.votes()), INTACT),
-                new Row("raft-meta torn", files -> files.truncate(files.votes(), 40), INTACT),
-                new Row("raft-meta deleted", files -> Files.delete(files.votes()), INTACT),
-                new Row("raft-meta.conf damaged", files -> files.flip(files.members(), 0), INTACT),
-                new Row("raft-meta.conf empty", files -> files.empty(files.members()), INTACT),
-                new Row("raft-meta.conf deleted", files -> Files.delete(files.members()), INTACT),
+                new Row("the vote of an earlier term", files -> files.setTerm(1), QUARANTINED),
                 new Row(
-                        "raft-meta and raft-meta.conf empty",
-                        files -> {
-                            files.empty(files.votes());
-                            files.empty(files.members());
-                        },
+                        "first copy of the vote zeroed",
+                        files -> files.zero(files.votes(), 0, VoteFile.COPY_BYTES),
                         INTACT),
                 new Row(
-                        "raft-meta empty, half of its copy zeroed",
-                        files -> {
-                            files.empty(files.votes());
-                            files.zero(files.copy(), 0, VoteBackup.SLOT_BYTES);
-                        },
-                        QUARANTINED),
+                        "second copy of the vote cut off",
+                        files -> files.truncate(files.votes(), VoteFile.COPY_BYTES),
+                        INTACT),
+                new Row("the vote empty", files -> files.empty(files.votes()), QUARANTINED),
+                new Row("the vote deleted", files -> Files.delete(files.votes()), QUARANTINED),
                 new Row(
-                        "raft-meta empty, its copy too",
-                        files -> {
-                            files.empty(files.votes());
-                            files.empty(files.copy());
-                        },
-                        QUARANTINED),
+                        "Ratis' raft-meta torn",
+                        files -> files.truncate(files.current().resolve("raft-meta"), 3),
+                        INTACT),
                 new Row(
-                        "raft-meta empty, without a copy",
-                        files -> {
-                            files.empty(files.votes());
-                            Files.delete(files.copy());
-                        },
-                        QUARANTINED),
-                new Row(
-                        "raft-meta.conf empty, its copy damaged",
-                        files -> {
-                            files.empty(files.members());
-                            files.flip(files.copy(), 50);
-                            files.flip(files.copy(), VoteBackup.SLOT_BYTES + 50);
-                        },
-                        QUARANTINED),
-                new Row("half of the copy zeroed", files -> files.zero(files.copy(), 0, VoteBackup.SLOT_BYTES), INTACT),
-                new Row("the copy of raft-meta damaged", files -> files.zero(files.copy(), 0, 1 << 20), INTACT),
-                new Row("the copy of raft-meta deleted", files -> Files.delete(files.copy()), INTACT),
-                new Row("Ratis' directory empty", files -> files.clear(files.current()), INTACT),
+                        "Ratis' raft-meta.conf damaged",
+                        files -> files.flip(files.current().resolve("raft-meta.conf"), 0),
+                        INTACT),
+                new Row("Ratis' directory deleted", files -> files.delete(files.current()), INTACT),
                 new Row("Raft log's directory deleted", files -> files.delete(files.group()), QUARANTINED),
                 new Row("partition's directory deleted", files -> files.delete(files.partition()), QUARANTINED),
                 new Row("newest records cut", files -> files.truncate(files.records(), 200), INTACT, QUARANTINED),

@@ -8,11 +8,9 @@ import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
-import io.raftlog.raft.workaround.SavedVote;
-import io.raftlog.raft.workaround.Vote;
-import io.raftlog.raft.workaround.VoteBackup;
-import io.raftlog.raft.workaround.VoteBackupContent;
-import io.raftlog.raft.workaround.VoteFiles;
+import io.raftlog.raft.journal.SavedLog;
+import io.raftlog.raft.journal.Vote;
+import io.raftlog.raft.journal.VoteFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,14 +29,13 @@ class GateDecisionTest {
     private DurableMarkContent mark = new DurableMarkContent.At(EntryPosition.NONE);
     private EntryPosition checkpoint = EntryPosition.NONE;
     private boolean seeded;
-    private Optional<CleanShutdown.GroupState> stopped = Optional.empty();
-    private VoteBackupContent copy = new VoteBackupContent.Of(SavedVote.NOTHING, Optional.empty());
+    private Optional<EntryPosition> stopped = Optional.empty();
     private ReplicaHistory history = ReplicaHistory.UNKNOWN;
 
     private GateVerdict decide() throws IOException {
         return GateDecision.decide(
                 SyntheticRaftLog.scan(group, checkpoint),
-                new LogLowerBounds(mark, new MachineContent(checkpoint, seeded), stopped, copy, history));
+                new LogLowerBounds(mark, new MachineContent(checkpoint, seeded), stopped, history));
     }
 
     private static String reason(GateVerdict verdict) {
@@ -47,11 +44,10 @@ class GateDecisionTest {
 
     @Test
     void aNewReplicaOpens() throws IOException {
-        copy = VoteBackup.read(new LocalDisk(), group);
-        assertThat(repairs()).isEmpty();
+        assertThat(repair()).isEmpty();
 
         mark = NO_MARK;
-        assertThat(repairs()).isEmpty();
+        assertThat(repair()).isEmpty();
     }
 
     @Test
@@ -67,7 +63,7 @@ class GateDecisionTest {
         assertThat(reason(decide())).contains("the durable mark records entry 7 of term 1");
 
         mark = new DurableMarkContent.At(EntryPosition.NONE);
-        stopped = Optional.of(new CleanShutdown.GroupState(new EntryPosition(1, 9), 0));
+        stopped = Optional.of(new EntryPosition(1, 9));
         assertThat(reason(decide())).contains("clean shutdown").contains("entry 9");
 
         stopped = Optional.empty();
@@ -80,7 +76,7 @@ class GateDecisionTest {
         mark = NO_MARK;
         new SyntheticRaftLog(group, 0, List.of(5, 5));
 
-        assertThat(repairs()).isEmpty();
+        assertThat(repair()).isEmpty();
     }
 
     @Test
@@ -98,7 +94,7 @@ class GateDecisionTest {
         log.journaledAfter(0).damage(8);
         mark = new DurableMarkContent.At(new EntryPosition(2, 7));
 
-        assertThat(repairs()).isNotEmpty();
+        assertThat(repair()).isNotEmpty();
     }
 
     @Test
@@ -127,7 +123,7 @@ class GateDecisionTest {
         assertThat(reason(decide())).contains("the checkpoint ends with entry 98");
 
         checkpoint = new EntryPosition(1, 99);
-        assertThat(repairs()).isEmpty();
+        assertThat(repair()).isEmpty();
     }
 
     @Test
@@ -142,10 +138,9 @@ class GateDecisionTest {
     }
 
     private void assertContinuesEmptyAt(long index) throws IOException {
-        assertThat(((Open) decide()).steps()).singleElement().isInstanceOfSatisfying(RepairStep.Save.class, save -> {
-            assertThat(save.log().startIndex()).isEqualTo(index);
-            assertThat(save.log().entries()).isEmpty();
-        });
+        SavedLog log = ((Open) decide()).log();
+        assertThat(log.startIndex()).isEqualTo(index);
+        assertThat(log.entries()).isEmpty();
     }
 
     @Test
@@ -159,15 +154,11 @@ class GateDecisionTest {
     }
 
     @Test
-    void theJournalsRecordsAreSavedWithoutAWarning() throws IOException {
+    void theJournalsRecordsAreTakenWithoutAWarning() throws IOException {
         var log = new SyntheticRaftLog(group, 0, List.of(5, 5)).journaledAfter(3);
 
-        assertThat(repairs()).isEmpty();
-        assertThat(((Open) decide()).steps())
-                .singleElement()
-                .isInstanceOfSatisfying(
-                        RepairStep.Save.class,
-                        save -> assertThat(save.log().entries()).isEqualTo(log.entries));
+        assertThat(repair()).isEmpty();
+        assertThat(((Open) decide()).log().entries()).isEqualTo(log.entries);
     }
 
     @Test
@@ -183,8 +174,8 @@ class GateDecisionTest {
         assertThat(decide()).as("with the mark of another log").isInstanceOf(Open.class);
     }
 
-    private List<String> repairs() throws IOException {
-        return ((Open) decide()).repairs();
+    private Optional<String> repair() throws IOException {
+        return ((Open) decide()).repair();
     }
 
     @Test
@@ -206,11 +197,11 @@ class GateDecisionTest {
     void aSeedMayConflictWithTheRaftLogThatItReplaces() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5, 5));
         checkpoint = new EntryPosition(3, 9);
-        Files.writeString(group.resolve("current/raft-meta"), "term=3\nvotedFor=n1\n");
+        VoteFile.open(new LocalDisk(), group).save(new Vote(3, "n1"));
         assertThat(reason(decide())).contains("an entry that conflicts with entry 9 of term 3");
 
         seeded = true;
-        assertThat(repairs()).isNotEmpty();
+        assertThat(repair()).isNotEmpty();
     }
 
     @Test
@@ -218,7 +209,7 @@ class GateDecisionTest {
         var log = new SyntheticRaftLog(group, 100, List.of(5, 5));
         checkpoint = new EntryPosition(1, 99);
         seeded = true;
-        assertThat(repairs()).isEmpty();
+        assertThat(repair()).isEmpty();
 
         log.journaledAfter(0).damage(7);
         mark = new DurableMarkContent.At(new EntryPosition(2, 107));
@@ -231,39 +222,33 @@ class GateDecisionTest {
         checkpoint = new EntryPosition(1, 99);
         log.journaledAfter(0).damage(0);
 
-        assertThat(repairs()).isNotEmpty();
+        assertThat(repair()).isNotEmpty();
     }
 
     @Test
-    void missingDamagedOrOldVotesWithoutABackupAreQuarantined() throws IOException {
-        copy = new VoteBackupContent.Unreadable("votes.copy is missing");
+    void aMissingDamagedOrOldVoteIsQuarantined() throws IOException {
         new SyntheticRaftLog(group, 0, List.of(5, 5, 5));
-        Path votes = group.resolve("current/raft-meta");
+        Path file = group.resolve(VoteFile.FILE);
 
-        Files.writeString(votes, "term=2\nvotedFor=n1\n");
+        Files.write(file, new byte[0]);
+        assertThat(reason(decide())).contains("both copies of the vote are damaged");
+        Files.delete(file);
+        assertThat(reason(decide())).contains(file + " is missing");
+        VoteFile.open(new LocalDisk(), group).save(new Vote(2, "n1"));
         assertThat(reason(decide())).contains("has term 2").contains("entries of term 3");
-        Files.writeString(votes, "");
-        assertThat(reason(decide())).contains("raft-meta is damaged");
-        Files.delete(votes);
-        assertThat(reason(decide())).contains("raft-meta is missing");
     }
 
+    /** A replica may vote before its first entry, and must not forget that vote. */
     @Test
-    void votesThatChangedWhileTheNodeWasStoppedAreNotTrusted() throws IOException {
-        new SyntheticRaftLog(group, 0, List.of(5));
-        int crc = VoteFiles.read(group.resolve("current")).crc();
-        stopped = Optional.of(new CleanShutdown.GroupState(new EntryPosition(1, 4), crc));
-        assertThat(repairs()).isEmpty();
+    void anInterruptedCreationIsToldFromTheLossOfAFile() throws IOException {
+        VoteFile votes = VoteFile.open(new LocalDisk(), group);
+        assertThat(repair()).isEmpty();
 
-        Files.writeString(group.resolve("current/raft-meta"), "term=1\nvotedFor=n2\n");
-        assertThat(reason(decide())).contains("has changed since the node was stopped");
-
-        for (VoteBackupContent saved : List.of(
-                new VoteBackupContent.Unreadable("all zeros"),
-                new VoteBackupContent.Of(
-                        new SavedVote(new Vote(1, "n1"), Optional.empty(), false), Optional.empty()))) {
-            copy = saved;
-            assertThat(reason(decide())).contains("has changed since the node was stopped");
-        }
+        votes.save(new Vote(4, "n2"));
+        assertThat(reason(decide())).contains(SavedLog.FILE + " is missing");
+        SavedLog.empty().write(new LocalDisk(), group);
+        assertThat(repair()).isEmpty();
+        Files.delete(group.resolve(VoteFile.FILE));
+        assertThat(reason(decide())).contains("has forgotten its votes");
     }
 }

@@ -8,9 +8,6 @@ import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Open;
-import io.raftlog.raft.journal.SavedLog;
-import io.raftlog.raft.workaround.SavedVote;
-import io.raftlog.raft.workaround.VoteBackupContent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -104,11 +101,12 @@ class GateProperties {
         }
 
         if (examine(mark) instanceof Open open) {
-            List<LogEntryProto> after = repair(open);
+            open.log().write(DISK, group);
+            List<LogEntryProto> after = open.log().entries();
             assertThat(after).hasSizeGreaterThan((int) mark.index());
             assertThat(log.entries.subList(0, after.size())).isEqualTo(after);
             // A crash may come before the journal is deleted.
-            assertThat(examine(mark)).isEqualTo(new Open(List.of(), List.of()));
+            assertThat(examine(mark)).isEqualTo(new Open(open.log(), Optional.empty()));
         }
     }
 
@@ -170,15 +168,7 @@ class GateProperties {
                         new DurableMarkContent.At(mark),
                         MachineContent.NOTHING,
                         Optional.empty(),
-                        new VoteBackupContent.Of(SavedVote.NOTHING, Optional.empty()),
                         ReplicaHistory.UNKNOWN));
-    }
-
-    private List<LogEntryProto> repair(Open verdict) throws IOException {
-        for (RepairStep step : verdict.steps()) {
-            step.apply(DISK);
-        }
-        return SavedLog.read(DISK, group).orElseThrow().entries();
     }
 
     /** @param from the position before which no byte is changed */

@@ -1,21 +1,19 @@
 package io.raftlog.raft.gate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.hostile.Garbled;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.journal.SavedLog;
-import io.raftlog.raft.workaround.SavedVote;
-import io.raftlog.raft.workaround.Vote;
-import io.raftlog.raft.workaround.VoteBackup;
-import io.raftlog.raft.workaround.VoteBackupContent;
-import io.raftlog.raft.workaround.VoteFiles;
+import io.raftlog.raft.journal.Vote;
+import io.raftlog.raft.journal.VoteFile;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -32,7 +30,6 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AfterTry;
 import net.jqwik.api.lifecycle.BeforeTry;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Tests that the start gate never throws, and instead reports the problem, whatever its files contain. */
 class HostileGateFilesProperties {
@@ -56,15 +53,6 @@ class HostileGateFilesProperties {
     }
 
     @Property(tries = 300)
-    void anyVoteFileIsReadOrReportedAsDamaged(@ForAll("votes") byte[] votes, @ForAll("votes") byte[] members)
-            throws IOException {
-        Files.write(directory.resolve("raft-meta"), votes);
-        Files.write(directory.resolve("raft-meta.conf"), members);
-
-        assertThat(VoteFiles.read(directory).absent()).isFalse();
-    }
-
-    @Property(tries = 300)
     void anyMarkIsReadOrReportedAsUnreadable(@ForAll("marks") byte[] mark) throws IOException {
         Files.write(directory.resolve(DurableMark.FILE), mark);
 
@@ -72,23 +60,13 @@ class HostileGateFilesProperties {
     }
 
     @Property(tries = 300)
-    void anyVoteBackupIsReadOrReportedAsUnreadable(@ForAll("copies") byte[] copy) throws IOException {
-        Files.write(directory.resolve(VoteBackup.FILE), copy);
+    void anyVoteFileHasTheVoteOrIsReportedAsDamaged(@ForAll("votes") byte[] votes) throws IOException {
+        Files.write(directory.resolve(VoteFile.FILE), votes);
 
-        try {
-            assertThat(VoteBackup.read(new LocalDisk(), directory))
-                    .isNotEqualTo(new VoteBackupContent.Unreadable(directory.resolve(VoteBackup.FILE) + " is missing"));
-        } catch (NewerFormatException refused) {
-            assertThat(refused).hasMessageContaining(VoteBackup.FILE);
-        }
-    }
+        RaftLogScan scan = SyntheticRaftLog.scan(directory, EntryPosition.NONE);
 
-    /** Decodes random slot content, as if it had passed the CRC check. */
-    @Property(tries = 300)
-    void anyBackupContentIsDecodedOrRejected(@ForAll byte[] content) {
-        var slot = ByteBuffer.allocate(content.length + 16).put(content).rewind();
-
-        assertThat(SavedVote.readFrom(slot)).isNotNull();
+        assertThat(scan.unreadable().isPresent() || scan.vote().equals(Optional.of(new Vote(3, "n1"))))
+                .isTrue();
     }
 
     @Property(tries = 300)
@@ -118,17 +96,15 @@ class HostileGateFilesProperties {
 
     @Example
     void filesThatHaveBecomeHugeAreNotReadIntoMemory() throws IOException {
-        for (String name :
-                List.of("raft-meta", "raft-meta.conf", DurableMark.FILE, VoteBackup.FILE, CleanShutdown.FILE)) {
+        for (String name : List.of(SavedLog.FILE, DurableMark.FILE, VoteFile.FILE, CleanShutdown.FILE)) {
             try (var file = new RandomAccessFile(directory.resolve(name).toFile(), "rw")) {
                 file.setLength(3L << 30);
             }
         }
 
-        assertThat(VoteFiles.read(directory).problem())
-                .hasValueSatisfying(problem -> assertThat(problem).contains("raft-meta at byte"));
+        assertThatThrownBy(() -> SavedLog.read(new LocalDisk(), directory)).isInstanceOf(CorruptLogException.class);
         assertThat(DurableMark.read(directory)).isInstanceOf(DurableMarkContent.Unreadable.class);
-        assertThat(VoteBackup.read(new LocalDisk(), directory)).isInstanceOf(VoteBackupContent.Unreadable.class);
+        assertThatThrownBy(() -> VoteFile.read(new LocalDisk(), directory)).isInstanceOf(CorruptLogException.class);
         assertThat(new CleanShutdown(new LocalDisk(), directory).readAndDelete())
                 .isEmpty();
     }
@@ -144,16 +120,11 @@ class HostileGateFilesProperties {
 
         try {
             RaftLogScan scan = SyntheticRaftLog.scan(directory, EntryPosition.NONE);
-            assertThat(scan.saved().isPresent() || scan.damage().isPresent()).isTrue();
+            assertThat(scan.saved().isPresent() || scan.unreadable().isPresent())
+                    .isTrue();
         } catch (NewerFormatException refused) {
             assertThat(refused).hasMessageContaining(SavedLog.FILE);
         }
-    }
-
-    @Provide
-    Arbitrary<byte[]> votes() {
-        return Garbled.of(Arbitraries.of("term=3\nvotedFor=n1\n", "#x\nterm=\\u0033\nvotedFor=\\u00", "")
-                .map(text -> text.getBytes(StandardCharsets.UTF_8)));
     }
 
     @Provide
@@ -168,19 +139,17 @@ class HostileGateFilesProperties {
     }
 
     @Provide
-    Arbitrary<byte[]> copies() throws IOException {
+    Arbitrary<byte[]> votes() throws IOException {
         return Garbled.of(Arbitraries.of(List.of(written(at -> {
-            VoteBackup.open(new LocalDisk(), at)
-                    .save(new SavedVote(new Vote(3, "n1"), Optional.of(ByteString.copyFromUtf8("members")), false));
-            return VoteBackup.FILE;
+            VoteFile.open(new LocalDisk(), at).save(new Vote(3, "n1"));
+            return VoteFile.FILE;
         }))));
     }
 
     @Provide
     Arbitrary<byte[]> shutdownRecords() throws IOException {
         return Garbled.of(Arbitraries.of(List.of(written(at -> {
-            new CleanShutdown(new LocalDisk(), at)
-                    .write(Map.of(new UUID(1, 2), new CleanShutdown.GroupState(new EntryPosition(3, 70), 42)));
+            new CleanShutdown(new LocalDisk(), at).write(Map.of(new UUID(1, 2), new EntryPosition(3, 70)));
             return CleanShutdown.FILE;
         }))));
     }
@@ -203,8 +172,7 @@ class HostileGateFilesProperties {
     Arbitrary<byte[]> savedLogs() throws IOException {
         return Garbled.of(Arbitraries.of(List.of(written(at -> {
             new SyntheticRaftLog(at, 0, List.of(6));
-            Files.delete(at.resolve("current/raft-meta"));
-            Files.delete(at.resolve("current"));
+            Files.delete(at.resolve(VoteFile.FILE));
             return SavedLog.FILE;
         }))));
     }

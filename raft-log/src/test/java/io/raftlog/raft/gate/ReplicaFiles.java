@@ -4,7 +4,8 @@ import io.raftlog.common.FileTree;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.journal.JournalFiles;
 import io.raftlog.raft.journal.SavedLog;
-import io.raftlog.raft.workaround.VoteBackup;
+import io.raftlog.raft.journal.Vote;
+import io.raftlog.raft.journal.VoteFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,15 +24,7 @@ record ReplicaFiles(Path directory) {
     }
 
     Path votes() {
-        return current().resolve("raft-meta");
-    }
-
-    Path members() {
-        return current().resolve("raft-meta.conf");
-    }
-
-    Path copy() {
-        return group().resolve(VoteBackup.FILE);
+        return group().resolve(VoteFile.FILE);
     }
 
     Path saved() {
@@ -80,21 +73,13 @@ record ReplicaFiles(Path directory) {
         Files.write(file, Arrays.copyOf(Files.readAllBytes(file), size));
     }
 
-    void voteFor(String member) throws IOException {
-        Files.writeString(votes(), Files.readString(votes()).replaceAll("votedFor=.*", "votedFor=" + member));
-    }
-
     void setTerm(int term) throws IOException {
-        Files.writeString(votes(), Files.readString(votes()).replaceAll("term=\\d+", "term=" + term));
+        Files.delete(votes());
+        VoteFile.open(new LocalDisk(), group()).save(new Vote(term, ""));
     }
 
     void empty(Path file) throws IOException {
         Files.write(file, new byte[0]);
-    }
-
-    void clear(Path tree) throws IOException {
-        delete(tree);
-        Files.createDirectories(tree);
     }
 
     void delete(Path tree) throws IOException {

@@ -13,11 +13,8 @@ import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.journal.SavedLog;
-import io.raftlog.raft.workaround.SavedVote;
-import io.raftlog.raft.workaround.Vote;
-import io.raftlog.raft.workaround.VoteBackup;
-import io.raftlog.raft.workaround.VoteBackupContent;
-import io.raftlog.raft.workaround.VoteFiles;
+import io.raftlog.raft.journal.Vote;
+import io.raftlog.raft.journal.VoteFile;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -126,16 +123,14 @@ class StartGateTest {
     void storedMembersMustAgreeWithTheEntryOfTheirIndex(String storedMember, boolean quarantined) throws IOException {
         var log = new SyntheticRaftLog(log(), 0, List.of(3));
         log.entries.add(configuration("n1"));
+        log.members = Optional.of(configuration(storedMember));
         log.saveFirst(4);
-        Files.write(
-                log().resolve("current/raft-meta.conf"),
-                configuration(storedMember).toByteArray());
 
         Optional<DurableMark> admitted = admit(ReplicaHistory.UNKNOWN);
 
         assertThat(admitted.isEmpty()).isEqualTo(quarantined);
         if (quarantined) {
-            assertThat(gate.quarantined().get(GROUP)).contains("other members than entry 3");
+            assertThat(gate.quarantined().get(GROUP)).contains("differ from those of entry 3");
         } else {
             admitted.orElseThrow().close();
         }
@@ -239,33 +234,18 @@ class StartGateTest {
     }
 
     @Test
-    void aReplicaWhoseFirstVoteFileWasNeverWrittenIsOpenedAgain() throws IOException {
-        start();
-        admit(ReplicaHistory.UNKNOWN).orElseThrow().close();
-        Path current = Files.createDirectories(log().resolve("current"));
-        Files.write(VoteFiles.vote(current), new byte[0]);
-
-        start();
-        admit(ReplicaHistory.UNKNOWN).orElseThrow().close();
-
-        assertThat(VoteFiles.read(current).problem()).isEmpty();
-        assertThat(VoteFiles.read(current).vote()).isEqualTo(Vote.NONE);
-    }
-
-    @Test
-    void theVoteBackupIsDeletedWithTheRaftLog() throws IOException {
+    void theVoteIsDeletedWithTheRaftLog() throws IOException {
         new SyntheticRaftLog(log(), 0, List.of(3));
         start();
         admit(ReplicaHistory.UNKNOWN).orElseThrow().close();
-        assertThat(log().resolve(VoteBackup.FILE)).exists();
+        assertThat(log().resolve(VoteFile.FILE)).exists();
 
         gate.quarantine(GROUP, "rot");
         assertThat(log()).doesNotExist();
         gate.discard(GROUP);
         admit(ReplicaHistory.UNKNOWN).orElseThrow().close();
 
-        assertThat(VoteBackup.read(new LocalDisk(), log()))
-                .isEqualTo(new VoteBackupContent.Of(SavedVote.NOTHING, Optional.empty()));
+        assertThat(VoteFile.read(new LocalDisk(), log())).contains(Vote.NONE);
     }
 
     @Test

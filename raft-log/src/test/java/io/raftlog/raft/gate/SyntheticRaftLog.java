@@ -6,12 +6,15 @@ import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.journal.JournalFiles;
 import io.raftlog.raft.journal.JournalRecovery;
 import io.raftlog.raft.journal.SavedLog;
+import io.raftlog.raft.journal.Vote;
+import io.raftlog.raft.journal.VoteFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -25,6 +28,8 @@ final class SyntheticRaftLog {
     final List<LogEntryProto> entries = new ArrayList<>();
     /** The end of each entry's record in the journal; 0 for a saved entry. */
     final List<Integer> recordEnds = new ArrayList<>();
+
+    Optional<LogEntryProto> members = Optional.empty();
 
     private final long firstIndex;
 
@@ -41,14 +46,13 @@ final class SyntheticRaftLog {
                 entries.add(entry(term, firstIndex + entries.size()));
             }
         }
-        Path current = Files.createDirectories(group.resolve("current"));
-        Files.writeString(current.resolve("raft-meta"), "term=" + sizes.size() + "\nvotedFor=n1\n");
+        VoteFile.open(DISK, Files.createDirectories(group)).save(new Vote(sizes.size(), "n1"));
         saveFirst(entries.size());
     }
 
     /** Saves only this many entries. */
     void saveFirst(int count) throws IOException {
-        new SavedLog(ID, count, firstIndex, entries.subList(0, count)).write(DISK, group);
+        new SavedLog(ID, count, firstIndex, entries.subList(0, count), members).write(DISK, group);
     }
 
     /** Saves only this many entries, and writes the others to a journal in the group's directory. */

@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -44,7 +45,7 @@ class JournalTest {
         disk.createDirectories(DIRECTORY);
         for (int id = 0; id < LOGS; id++) {
             disk.createDirectories(directoryOf(id));
-            new SavedLog(id, 0, 0, List.of()).write(disk, directoryOf(id));
+            new SavedLog(id, 0, 0, List.of(), Optional.empty()).write(disk, directoryOf(id));
             logs.add(ReplicaLog.open(disk, directoryOf(id), journal, new EntryData() {
                 @Override
                 public void writeData(long index) {}

@@ -30,8 +30,6 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.server.storage.RaftStorageMetadata;
-import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -214,11 +212,6 @@ class SameAsRatisProperties {
         long snapshotIndex = RaftLog.INVALID_LOG_INDEX;
 
         @Override
-        public StateMachine.DataApi data() {
-            return this;
-        }
-
-        @Override
         public CompletableFuture<?> write(LogEntryProto entry, TransactionContext context) {
             calls.add("write " + entry.getTerm() + "/" + entry.getIndex());
             return CompletableFuture.completedFuture(null);
@@ -236,15 +229,15 @@ class SameAsRatisProperties {
         }
 
         @Override
-        public RaftStorageMetadata loadVote() {
-            return RaftStorageMetadata.getDefault();
+        public Vote vote() {
+            return Vote.NONE;
         }
 
         @Override
-        public void saveVote(RaftStorageMetadata vote) {}
+        public void saveVote(Vote vote) {}
 
         @Override
-        public void logFailed(IOException cause) {
+        public void logFailed(Exception cause) {
             calls.add(cause.toString());
         }
 

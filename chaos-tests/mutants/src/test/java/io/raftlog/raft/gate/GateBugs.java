@@ -1,6 +1,5 @@
 package io.raftlog.raft.gate;
 
-import io.raftlog.raft.workaround.Vote;
 import java.util.List;
 
 /** Injected bugs in the start gate, which checks a replica's Raft log before the replica may vote. */
@@ -12,10 +11,5 @@ public final class GateBugs {
      */
     public static List<?> noClaims(GateDecision decision) {
         return List.of();
-    }
-
-    /** Trusts Ratis' vote file even if it has lost a vote that raftlog's {@code VoteBackup} has recorded. */
-    public static boolean neverForgotten(Vote sent, Vote written) {
-        return false;
     }
 }

@@ -8,4 +8,9 @@ public final class JournalBugs {
     public static boolean released(Journal journal) {
         return true;
     }
+
+    /** Lets any vote replace the one before, as Ratis would. */
+    public static boolean anyVoteFollows(Vote next, Vote earlier) {
+        return next.term() >= earlier.term();
+    }
 }

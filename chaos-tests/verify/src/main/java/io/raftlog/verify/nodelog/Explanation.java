@@ -18,13 +18,6 @@ enum Explanation {
             "",
             ".*java\\.io\\.IOException: Input/output error",
             Cause.FAILED_FSYNC),
-    /** A candidate failed to sync its vote for itself. The halt that follows is checked separately. */
-    VOTE_NOT_FORCED(
-            "org.apache.ratis.server.impl.LeaderElection",
-            "\\S+-LeaderElection\\d+: Failed, state=RUNNING",
-            "",
-            ".*java\\.io\\.IOException: Input/output error",
-            Cause.FAILED_FSYNC),
     /** The node halts because it cannot write an entry to its full disk. */
     DISK_FILLED_UP(
             "io.raftlog.broker.halt.NotedHalt",
@@ -40,20 +33,6 @@ enum Explanation {
             "",
             "",
             Cause.DAMAGED_FILE),
-    /** Ratis could not write the group's configuration to a full disk. The halt that follows is checked separately. */
-    MEMBERS_NOT_WRITTEN_TO_A_FULL_DISK(
-            "org.apache.ratis.server.storage.RaftStorage",
-            "Failed writing configuration to file:\\S+/raft-meta\\.conf",
-            "",
-            ".*java\\.io\\.IOException: No space left on device",
-            Cause.FULL_DISK),
-    /** A candidate could not write its vote to a full disk. The halt that follows is checked separately. */
-    VOTE_NOT_WRITTEN_TO_A_FULL_DISK(
-            "org.apache.ratis.server.impl.LeaderElection",
-            "\\S+-LeaderElection\\d+: Failed, state=RUNNING",
-            "",
-            ".*java\\.io\\.IOException: No space left on device",
-            Cause.FULL_DISK),
     /**
      * A bit was flipped in a file that is not read at startup. The damage is found later, by the scrubber or by a read
      * for another replica.

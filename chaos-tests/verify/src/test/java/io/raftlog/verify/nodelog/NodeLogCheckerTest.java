@@ -34,13 +34,6 @@ class NodeLogCheckerTest {
             	at java.base/sun.nio.ch.FileDispatcherImpl.force0(Native Method)
             	... 13 common frames omitted
             """),
-            entry(Explanation.VOTE_NOT_FORCED, """
-            2026-11-21T03:41:36.456Z ERROR [n1@group-E71C00000003-LeaderElection5] o.a.r.s.impl.LeaderElection: \
-            n1@group-E71C00000003-LeaderElection5: Failed, state=RUNNING
-            java.io.IOException: Input/output error
-            	at java.base/sun.nio.ch.FileDispatcherImpl.force0(Native Method)
-            	at org.apache.ratis.server.storage.RaftStorageMetadataFileImpl.persist(RaftStorageMetadataFileImpl.java:60)
-            """),
             entry(Explanation.DISK_FILLED_UP, """
             2026-11-21T03:41:36.996Z ERROR [raftlog-halt] i.r.broker.halt.NotedHalt: this node stops: writing the Raft log failed
             java.io.IOException: No space left on device
@@ -50,19 +43,6 @@ class NodeLogCheckerTest {
             2026-11-21T03:41:40.672Z ERROR [main] i.raftlog.raft.gate.StartGate: Raft group 75bd87bc-1302-4180-b92d-68f000000003 \
             is quarantined: the Raft log in /n/data/raft/75bd87bc-1302-4180-b92d-68f000000003 ends with entry 10849 of \
             term 20 (no damage seen), but the durable mark records entry 11329 of term 23
-            """),
-            entry(Explanation.VOTE_NOT_WRITTEN_TO_A_FULL_DISK, """
-            2026-11-21T03:41:38.456Z ERROR [n1@group-E71C00000003-LeaderElection5] o.a.r.s.impl.LeaderElection: \
-            n1@group-E71C00000003-LeaderElection5: Failed, state=RUNNING
-            java.io.IOException: No space left on device
-            	at java.base/sun.nio.ch.FileDispatcherImpl.write0(Native Method)
-            	at org.apache.ratis.server.storage.RaftStorageMetadataFileImpl.persist(RaftStorageMetadataFileImpl.java:60)
-            """),
-            entry(Explanation.MEMBERS_NOT_WRITTEN_TO_A_FULL_DISK, """
-            2026-11-21T03:41:38.771Z ERROR [n3@group-92A8F448D356-StateMachineUpdater] o.a.r.s.storage.RaftStorage: Failed writing \
-            configuration to file:/n/data/raft/e6f76953-cf82-318c-a630-92a8f448d356/current/raft-meta.conf
-            java.io.IOException: No space left on device
-            	at java.base/sun.nio.ch.FileDispatcherImpl.write0(Native Method)
             """),
             entry(Explanation.DAMAGE_FOUND_BY_COMPACTION, """
             2026-11-21T03:41:40.672Z ERROR [log-cleaner] i.r.b.s.CompactionScheduler: verify.compacted/1 cannot be compacted; \
@@ -205,7 +185,6 @@ class NodeLogCheckerTest {
                 Explanation.DISK_FAILED,
                 Explanation.DISK_FILLED_UP,
                 Explanation.DAMAGE_FOUND_AT_START,
-                Explanation.MEMBERS_NOT_WRITTEN_TO_A_FULL_DISK,
                 Explanation.DAMAGE_FOUND_BY_COMPACTION,
                 Explanation.COMPACTION_NOT_FORCED,
                 Explanation.COMPACTION_ON_A_FULL_DISK,
