@@ -27,7 +27,7 @@ public final class ReplicaHandler {
     public record Disk(long totalBytes, long freeBytes) {}
 
     /**
-     * The number of concurrent trims is limited, because each trim costs a Raft entry and a new Raft log file, and
+     * The number of concurrent trims is limited, because each trim costs a Raft entry, and
      * delays appends.
      */
     static final int MAX_TRIMS_IN_FLIGHT = 4;

@@ -269,7 +269,8 @@ public final class ConfigKeys {
                     MIB,
                     between(4 * KIB, 64 * MIB),
                     LOW,
-                    "Bytes of applied commands after which a Raft group takes a checkpoint and purges its Raft log. A partition's command is only a header of some hundred bytes."
+                    "Bytes of applied commands after which a Raft group takes a checkpoint and purges its Raft log."
+                            + " A partition's command is only a header of some hundred bytes."
                             + " The journal's files are 256 times as large.")
             .define(
                     RAFT_LOG_LAG_BYTES,

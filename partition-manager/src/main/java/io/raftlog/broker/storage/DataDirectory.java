@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * generation         exists after a recovery from a lost majority, see {@link Generation}
  * fenced             exists if the cluster was recovered without this node
  * security-mode      the security mode in which the node starts; exists if that ever was other than open
- * raft/              the Raft logs
+ * raft/              the Raft logs, and their journal
  * metadata/          the latest snapshot of the metadata
  * partitions/UUID/   the log of a partition and its checkpoint; with a suffix: a copy that will replace it
  * abandoned/         the files of replicas that a recovery from a lost majority could not use; never deleted

@@ -16,7 +16,7 @@ public record SpaceLimits(long writeBytes, long resumeBytes, long startBytes, lo
     private static final long MIB = 1 << 20;
     private static final long MIN_DEFAULT_BYTES = 32 * MIB;
     private static final long MAX_DEFAULT_BYTES = 1024 * MIB;
-    /** The space needed to start, which is the size of two Raft log segments. */
+    /** The space needed to start, for the Raft logs that the journal is replayed into. */
     private static final long START_BYTES = 8 * MIB;
 
     /**
