@@ -71,7 +71,7 @@ public final class LogMaintainer {
     /** End offset of the latest request for compaction without delay; 0 if there was none. */
     private volatile long requestedUpTo;
     /**
-     * The partition's end offset when this leader last requested a roll of the Raft log; 0 if there was no request or
+     * The partition's end offset when this leader last proposed an empty entry; 0 if there was none or
      * it failed.
      */
     private volatile long releasedBelow;
@@ -84,7 +84,7 @@ public final class LogMaintainer {
     private volatile CompletableFuture<?> advancing = CompletableFuture.completedFuture(null);
 
     /**
-     * The latest roll of the Raft log. While it is in flight, {@link #compactWithoutDelay} does not start another roll.
+     * The latest empty entry. While it is in flight, {@link #compactWithoutDelay} does not propose another.
      */
     private volatile CompletableFuture<?> emptyEntry = CompletableFuture.completedFuture(null);
 

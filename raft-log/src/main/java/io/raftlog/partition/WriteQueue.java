@@ -14,7 +14,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes entries from the thread that appends to the Raft log to the log's writer thread. The appending thread holds
+ * Passes entries from the thread that appends to the Raft log to a writer thread of the journal. The appending thread holds
  * the Raft log's lock and must not block; the writer thread writes all queued entries with one write.
  *
  * <p>The partition log stores no Raft indexes, so it is aligned with the Raft log by offsets alone. An entry that

@@ -184,6 +184,18 @@ class HostilePeersTest {
     }
 
     @Test
+    void aChangeOfMembersThatReplacesAnEntryTakesEffect() throws Exception {
+        node(VICTIM).addGroup(GROUP, members);
+        assertAccepted(firstAppend(LEADER).addEntries(records(1, 0)).setLeaderCommit(0));
+        List<RaftPeerProto> withoutOldLeader = List.of(peers().get(SUCCESSOR - 1), peers().get(VICTIM - 1));
+
+        assertAcceptedFromSuccessor(
+                append(SUCCESSOR, 0, configuration(1, withoutOldLeader).setTerm(TERM + 1)));
+
+        assertThat(node(VICTIM).position(GROUP).orElseThrow().voters()).containsExactlyInAnyOrder(SUCCESSOR, VICTIM);
+    }
+
+    @Test
     void anUnknownNodeCanOnlyProbe() throws Exception {
         followLeader();
         PeerPort served = node(VICTIM).peers().port();

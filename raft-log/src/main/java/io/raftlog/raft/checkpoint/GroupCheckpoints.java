@@ -197,8 +197,9 @@ public final class GroupCheckpoints {
             take();
         } catch (IOException | UncheckedIOException e) {
             LOG.warn("failed to checkpoint group {} while closing it", group.id(), e);
+        } finally {
+            count(OptionalLong.empty());
+            closed = true;
         }
-        count(OptionalLong.empty());
-        closed = true;
     }
 }

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -78,20 +77,17 @@ final class RaftLogPurge {
     }
 
     /**
-     * Returns the lowest commit index of all members. That entry must be retained for the consistency check of the next
-     * AppendEntries.
+     * Returns the lowest commit index of all members, including those that a leader is still adding. That entry must be
+     * retained for the consistency check of the next AppendEntries.
      */
     private static long minCommitIndex(RaftServer.Division division) {
         Map<RaftPeerId, Long> committed = new HashMap<>();
+        // A member that has not responded since startup has an unknown position, so it may need every entry.
+        division.getGroup().getPeers().forEach(member -> committed.put(member.getId(), NONE));
         for (CommitInfoProto member : division.getCommitInfos()) {
             committed.put(RaftPeerId.valueOf(member.getServer().getId()), member.getCommitIndex());
         }
-        // A member that has not responded since startup has an unknown position, so it may need every entry.
-        return division.getGroup().getPeers().stream()
-                .map(RaftPeer::getId)
-                .mapToLong(member -> committed.getOrDefault(member, RaftLog.INVALID_LOG_INDEX))
-                .min()
-                .orElse(RaftLog.INVALID_LOG_INDEX);
+        return committed.values().stream().min(Long::compare).orElse(NONE);
     }
 
     /**

@@ -125,6 +125,7 @@ final class GroupLifecycle {
 
     /** Closes a group and deletes its Raft log, even if it is quarantined. Does nothing for an unknown group. */
     void remove(UUID groupId) throws IOException {
+        requireNotClosing(groupId);
         if (isHosted(groupId)) {
             close(groupId, closes::expectDeletion);
         }
@@ -168,6 +169,9 @@ final class GroupLifecycle {
             requireSuccess(requests.remove(group.getUuid()));
             candidate.awaitCurrentWrite();
             ClosingLeader.awaitCurrentEvent(replica);
+            if (closes.expectsDeletion(group.getUuid())) {
+                machine.discardLog();
+            }
             machine.logClosed();
             newReplicas.closed(group);
             ((PeerTransport) server.getServerRpc()).forget(group.getUuid());

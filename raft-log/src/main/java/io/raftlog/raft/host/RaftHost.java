@@ -333,8 +333,7 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Closes a group on this node and deletes its Raft log, even if it is quarantined. Does nothing for an unknown
-     * group. If the group does not close in time, the call fails. A second call may then delete the Raft log while the
-     * group is still closing. The group cannot be opened again until it has finished closing.
+     * group. If the group does not close in time, the call fails. The group can then be neither removed nor opened again until it has finished closing.
      */
     public void removeGroup(UUID groupId) throws IOException {
         lifecycle.remove(groupId);
@@ -453,8 +452,9 @@ public final class RaftHost implements AutoCloseable {
                 gate.stopped(closed.get());
             }
         } finally {
-            gate.close();
+            try (machines) {
+                gate.close();
+            }
         }
-        machines.close();
     }
 }

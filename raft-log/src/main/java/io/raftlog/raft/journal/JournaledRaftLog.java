@@ -152,6 +152,9 @@ public final class JournaledRaftLog extends RaftLogBase {
                 }
                 if (present != null) {
                     results.add(truncate(entry.getIndex()));
+                    entries.stream()
+                            .filter(later -> later.getIndex() >= entry.getIndex())
+                            .forEach(owner::configure);
                 }
                 results.add(appendEntry(entry));
             }

@@ -353,4 +353,17 @@ public final class ReplicaLog {
         save();
         journal.forget(this);
     }
+
+    /**
+     * Closes the log without saving it, because its replica is being deleted. If the replica is opened again after all, its
+     * durable mark reveals any loss.
+     */
+    public void discard() {
+        synchronized (saveLock) {
+            synchronized (this) {
+                closed = true;
+            }
+            savedSequence = Long.MAX_VALUE;
+        }
+    }
 }

@@ -3,7 +3,7 @@ package io.raftlog.raft.machine;
 import io.raftlog.common.DaemonThreads;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -20,18 +20,15 @@ public final class DataThreads {
         return Executors.newFixedThreadPool(READ_THREADS, DaemonThreads.named("follower-reads"));
     }
 
-    /** Creates the pool that forces entry data. If all its threads are busy, the caller forces its data itself. */
+    /** Creates the pool that forces entry data. Each group has at most one task in it. */
     public static ExecutorService forcing() {
         var threads = new ThreadPoolExecutor(
                 FORCE_THREADS,
                 FORCE_THREADS,
                 0,
                 TimeUnit.SECONDS,
-                new SynchronousQueue<>(),
-                DaemonThreads.named("entry-data"),
-                // Unlike CallerRunsPolicy, this handler runs the task even after shutdown, because the journal waits
-                // for the result.
-                (flush, busy) -> flush.run());
+                new LinkedBlockingQueue<>(),
+                DaemonThreads.named("entry-data"));
         // Start the threads in advance. Started on demand, they could be needed while a hundred groups elect their
         // leaders, when starting a thread is slow.
         threads.prestartAllCoreThreads();

@@ -24,8 +24,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * Implements Ratis' {@code StateMachine.DataApi} for a {@link LogBackedStateMachine}, which writes the data of entries
- * itself. An entry counts as flushed once both the entry and its data are on disk, in either order. If only one of the
- * two survives a crash, that part is discarded after the restart.
+ * itself. An entry counts as flushed once both the entry and its data are durable; see {@link io.raftlog.raft.journal.Journal}.
  */
 public final class RatisLogBackedStateMachine extends RatisStateMachine {
     /**

@@ -451,6 +451,14 @@ public class RatisStateMachine extends BaseStateMachine
         Optional.ofNullable(groupUuid()).ifPresent(activity::closed);
     }
 
+    /** Keeps {@link #logClosed} from saving the Raft log, so that a group can be deleted on a full or failing disk. */
+    public final void discardLog() {
+        ReplicaLog open = log;
+        if (open != null) {
+            open.discard();
+        }
+    }
+
     /**
      * Saves the Raft log, and closes the state machine's files. Called after Ratis has closed the replica, which may append
      * entries until then. Halts the process if the log cannot be saved, because only a restart would replay its records.

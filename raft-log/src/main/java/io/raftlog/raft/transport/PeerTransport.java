@@ -131,8 +131,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.peers = new Peers(settings.routes(), admission);
         this.methods = new PeerMethods(peers, admission);
         var number = new AtomicInteger();
-        // The threads are named like Ratis' own: RatisErrors uses the name to find out which server in this process has
-        // logged an error. The server's id is read lazily, because Ratis assigns it only after creating the transport.
+        // The threads are named like Ratis' own.
+        // The server's id is read lazily, because Ratis assigns it only after creating the transport.
         this.blockingCalls = new ThreadPoolExecutor(
                 CORE_CALL_THREADS,
                 MAX_CALL_THREADS,

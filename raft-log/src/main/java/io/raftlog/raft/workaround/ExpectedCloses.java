@@ -61,4 +61,8 @@ public final class ExpectedCloses {
     public boolean expects(UUID groupId) {
         return all || groups.contains(groupId);
     }
+
+    public boolean expectsDeletion(UUID groupId) {
+        return deleted.contains(groupId);
+    }
 }

@@ -13,7 +13,7 @@ import org.apache.ratis.util.JavaUtils;
  * The calls that a Raft log makes on the Ratis replica that owns it.
  *
  * <p>Defect: {@code RaftLog} is a public interface, but no setting selects an implementation, and these calls are
- * private. Ratis 3.3.0 · Upstream: none found · Test: {@code RaftHostTest}
+ * private. Ratis 3.3.0 · Upstream: none found · Test: {@code RaftHostTest}, {@code HostilePeersTest}
  */
 public interface LogOwner {
     /** Called after the flush index has advanced, so that a leader can commit. */
@@ -21,6 +21,12 @@ public interface LogOwner {
 
     /** Called for each entry that is truncated, so that the replica forgets its configuration or proposal. */
     void truncated(LogEntryProto entry);
+
+    /**
+     * Makes the replica use an entry's configuration, if it has one. Ratis does so itself before it passes a leader's entries
+     * to the log, but {@link #truncated} then removes those configurations too.
+     */
+    void configure(LogEntryProto entry);
 
     /**
      * Gives a replica another Raft log. Call this while its state machine is initialized: Ratis creates and opens the log
@@ -42,11 +48,16 @@ public interface LogOwner {
                 public void truncated(LogEntryProto entry) {
                     RatisInternals.invoke(truncate, replica, entry);
                 }
+
+                @Override
+                public void configure(LogEntryProto entry) {
+                    RatisInternals.invoke(configure, state, entry);
+                }
             };
             RatisInternals.set(state, "log", JavaUtils.memoize(() -> {
                 RaftLog log = factory.apply(owner);
                 try {
-                    log.open(log.getSnapshotIndex(), entry -> RatisInternals.invoke(configure, state, entry));
+                    log.open(log.getSnapshotIndex(), owner::configure);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }

@@ -150,6 +150,18 @@ class JournalTest {
     }
 
     @Test
+    void aDiscardedLogClosesWithoutAWrite() throws IOException {
+        assertThat(append(0, SMALL)).isNotDone();
+        run(writer);
+        disk.crashAfter(0);
+
+        logs.get(0).discard();
+        logs.get(0).close();
+
+        assertThat(dataForces).isZero();
+    }
+
+    @Test
     void aDamagedByteCostsAtMostOneLogItsLaterEntries() throws IOException {
         for (int i = 0; i < 3 * LOGS; i++) {
             assertThat(append(i % LOGS, SMALL)).isNotDone();

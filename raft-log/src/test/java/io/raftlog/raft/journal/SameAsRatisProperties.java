@@ -252,5 +252,8 @@ class SameAsRatisProperties {
 
         @Override
         public void truncated(LogEntryProto entry) {}
+
+        @Override
+        public void configure(LogEntryProto entry) {}
     }
 }
