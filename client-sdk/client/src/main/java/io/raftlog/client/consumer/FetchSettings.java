@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * <p>Immutable.
  *
- * @param partitionBytes the number of buffered bytes at which fetching of a partition is paused
+ * @param partitionBytes the limit for the buffered bytes of a partition; it is fetched while half of them are free
  * @param totalBytes the limit for all bytes that are buffered or requested; it is exceeded only if a single batch is
  *     larger than the size that a fetch requested
  * @param rack the consumer's rack; empty if it has none

@@ -46,6 +46,12 @@ public final class Fetcher implements AutoCloseable {
     /** The maximum number of partitions that a node accepts in one fetch request. */
     private static final int MAX_PARTITIONS_PER_FETCH = 1000;
 
+    /**
+     * The age at which a fetch may be replaced. A younger one is probably about to return records, which its node would
+     * have to read and send again.
+     */
+    private static final long LONG_POLL_NANOS = Duration.ofMillis(50).toNanos();
+
     private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(1);
     private static final long NO_REPLICAS_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
 
@@ -161,9 +167,13 @@ public final class Fetcher implements AutoCloseable {
         List<NodeFetch> others = inFlight.computeIfAbsent(node, absent -> new ArrayList<>());
         List<PartitionFetch> all = new ArrayList<>(due.subList(0, Math.min(due.size(), MAX_PARTITIONS_PER_FETCH)));
         if (others.size() >= MAX_FETCHES_PER_NODE) {
-            // The fetches in flight to this node are long polls for other partitions and may not return soon. Replace
-            // the oldest with a fetch that also includes the new partitions.
             NodeFetch oldest = others.get(0);
+            if (!oldest.isLongPoll()) {
+                oldest.fetchDueOnceLongPoll();
+                return;
+            }
+            // The fetches in flight to this node are for other partitions and may not return soon. Replace the oldest
+            // with a fetch that also includes the new partitions.
             oldest.cancel();
             oldest.parts.values().stream()
                     .filter(part -> !part.stopped)
@@ -193,7 +203,9 @@ public final class Fetcher implements AutoCloseable {
     private final class NodeFetch {
         private final NodeAddress node;
         private final Map<PartitionId, PartitionFetch> parts = new LinkedHashMap<>();
+        private final long longPollAtNanos = router.clock().nanoTime() + LONG_POLL_NANOS;
         private @Nullable Runnable cancellation;
+        private boolean timerSet;
         private boolean done;
 
         NodeFetch(NodeAddress node, List<PartitionFetch> partitions) {
@@ -232,6 +244,17 @@ public final class Fetcher implements AutoCloseable {
                     fetchDue();
                 }
             }));
+        }
+
+        boolean isLongPoll() {
+            return router.clock().nanoTime() - longPollAtNanos >= 0;
+        }
+
+        void fetchDueOnceLongPoll() {
+            if (!timerSet) {
+                timerSet = true;
+                loop.schedule(longPollAtNanos - router.clock().nanoTime(), Fetcher.this::fetchDue);
+            }
         }
 
         void cancel() {

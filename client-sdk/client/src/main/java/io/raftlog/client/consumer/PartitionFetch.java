@@ -76,8 +76,12 @@ final class PartitionFetch {
         return leaderOnlyUntilNanos - nowNanos > 0;
     }
 
+    /**
+     * Whether to fetch now. Half of the buffer must be free, or else each batch that the application reads would cause
+     * a fetch of one batch.
+     */
     boolean isDue(long nowNanos, int partitionBytes) {
-        return !inFlight && !stopped && bufferedBytes < partitionBytes && nowNanos - notBeforeNanos >= 0;
+        return !inFlight && !stopped && bufferedBytes <= partitionBytes / 2 && nowNanos - notBeforeNanos >= 0;
     }
 
     /** Counts an invalid response. Returns false once the limit of consecutive invalid responses is reached. */

@@ -33,6 +33,7 @@ public final class PartitionReader {
     private long returned;
 
     private long generation = -1;
+    private long finishedBytes;
     private @Nullable RecordBatch current;
     private @Nullable Iterator<Record> records;
     private @Nullable Record peeked;
@@ -41,7 +42,7 @@ public final class PartitionReader {
     /**
      * Creates a reader.
      *
-     * @param consumedBytes called with the size of each batch that has been fully read
+     * @param consumedBytes called at the end of a {@link #read} with the size of the batches that it has finished
      */
     public PartitionReader(TopicPartition partition, LongConsumer consumedBytes) {
         this.partition = partition;
@@ -110,6 +111,11 @@ public final class PartitionReader {
             sink.accept(record, batch.leaderEpoch());
             count++;
         }
+        // Each report wakes the fetcher's thread, so there is one for all batches.
+        if (finishedBytes > 0) {
+            consumedBytes.accept(finishedBytes);
+            finishedBytes = 0;
+        }
         return count;
     }
 
@@ -146,7 +152,7 @@ public final class PartitionReader {
                 return false;
             }
             position = Math.max(position, batch.nextOffset());
-            consumedBytes.accept(batch.sizeInBytes());
+            finishedBytes += batch.sizeInBytes();
             dropCurrent();
         }
         return true;
