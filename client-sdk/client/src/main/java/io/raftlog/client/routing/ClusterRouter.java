@@ -190,7 +190,7 @@ public final class ClusterRouter implements AutoCloseable {
     public CompletableFuture<Map<PartitionId, FetchedPartition>> fetch(
             NodeAddress node, FetchRequest request, Duration timeout) {
         CompletableFuture<FetchResponse> call =
-                connections.to(node).call(BrokerGrpc.getFetchMethod(), request, timeout);
+                connections.to(node).call(FetchResponseMarshaller.METHOD, request, timeout);
         CompletableFuture<Map<PartitionId, FetchedPartition>> result = call.thenApply(response -> {
             Map<PartitionId, FetchedPartition> partitions = new LinkedHashMap<>();
             response.getPartitionsList().forEach(each -> partitions.put(ClientWire.decode(each.getPartition()), each));

@@ -8,6 +8,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.v1.BrokerGrpc;
@@ -26,6 +27,11 @@ final class NodeConnection {
     private static final int MAX_RESPONSE_BYTES = 128 << 20;
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
+    // The sizes of a socket read. Netty's largest is 64 KiB, which takes 32 system calls for one partition of a fetch.
+    private static final int MIN_READ_BYTES = 64;
+    private static final int INITIAL_READ_BYTES = 2 << 10;
+    private static final int MAX_READ_BYTES = 512 << 10;
+
     /**
      * The timeout of a connection attempt, for each IP address of a host name. Without it, connecting to a powered-off
      * machine would hang. The value leaves time for TCP's first retransmission, which comes after one second.
@@ -40,6 +46,7 @@ final class NodeConnection {
     private final CallOptions options;
     private volatile boolean handshakeFailed;
 
+    @SuppressWarnings("deprecation") // Applications may bring Netty 4.1, which lacks the option's new name.
     NodeConnection(NodeAddress address, String clientId, ClusterBinding cluster, ClientSecurity security) {
         this.address = address;
         this.options = security.callOptions();
@@ -49,6 +56,9 @@ final class NodeConnection {
                 .intercept(cluster)
                 .disableRetry()
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_TIMEOUT.toMillis())
+                .withOption(
+                        ChannelOption.RCVBUF_ALLOCATOR,
+                        new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, INITIAL_READ_BYTES, MAX_READ_BYTES))
                 // Without keep-alives, a broken network path would not be noticed.
                 .keepAliveTime(KEEP_ALIVE_INTERVAL.toNanos(), TimeUnit.NANOSECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
