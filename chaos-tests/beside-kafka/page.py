@@ -1,0 +1,215 @@
+"""Turns the results of the run script into tables, charts and the page benchmarks.md."""
+
+import csv
+import math
+from statistics import median
+from typing import Callable, NamedTuple
+from xml.sax.saxutils import escape
+
+from rows import KAFKAS, MAX_COMPILER_SHARE, MAX_FOREIGN_SHARE, MAX_GAIN, ROWS
+
+CLIENTS = {"kafka": "Kafka's client", "sdk": "SDK"}
+OURS = ("raftlog", "kafka")
+COLORS = ["#0072b2", "#56b4e9", "#d55e00", "#e69f00", "#009e73", "#cc79a7", "#555555", "#999999"]
+
+PAGE = """\
+# Benchmarks
+
+<!-- chaos-tests/beside-kafka/run writes this page. Change its text in page.py there. -->
+
+raftlog {raftlog} beside Kafka {kafka}, measured on {dates}.
+Three nodes and one client share a machine with {machine}.
+So CPU time limits all systems, and the ratios say more about other machines than the rates do.
+
+raftlog acknowledges a record after an fsync on a majority. *Kafka with fsync* has `log.flush.interval.messages=1`, which
+matches that guarantee. *Kafka, page cache* has Kafka's default, which acknowledges records that are only in memory.
+
+Unless a row says otherwise, it has 8 partitions, records of 1 KiB without keys, and batches of 64 KiB. A figure is the
+median of the rounds, followed by their range. An MB has 1,000,000 bytes of values.
+
+## Where raftlog loses
+
+{losses}
+
+{tables}
+
+## Method
+
+* Topics have three replicas, and producers use `acks=all` and idempotence. Kafka has `min.insync.replicas=2`.
+* raftlog's nodes have the options in `conf/server-jvm.options`, as if each had a third of the memory. Kafka's have the
+  options of its start scripts.
+* Clients have their defaults, except for the size of batches and requests. At a fixed rate they do not linger, and latency
+  counts from the time at which a record was due. Consumers read from the page cache, without a group.
+* One cluster runs at a time. The systems take turns, on new nodes in each round.
+* A row is repeated in steps of {step} s until it is warm: a step gains less than {gain:.0%} on the best before it, and the JIT
+  compilers use less than {compilers:.0%} of the CPU time. The next step is the result.
+
+The [raw results](benchmarks/results.csv) have each round. To measure again on a quiet machine, and to write this page:
+
+    chaos-tests/beside-kafka/run measure results.csv
+    chaos-tests/beside-kafka/run page results.csv
+"""
+
+
+class Section(NamedTuple):
+    """One chart and its table. The rows of a section without a rate also get a table of CPU time."""
+
+    title: str
+    field: str
+    unit: str
+    has_row: Callable
+
+    @property
+    def chart(self):
+        return f"benchmarks/{self.title.lower().replace(' ', '-')}.svg"
+
+    def advantage(self, ours, theirs):
+        """How many times better our median is; below 1 if it is worse."""
+        better, worse = (ours, theirs) if self.field == "mb_s" else (theirs, ours)
+        divisor = median(values(worse, self.field))
+        return median(values(better, self.field)) / divisor if divisor else math.inf
+
+
+SECTIONS = [
+    Section("Writing", "mb_s", "MB/s, more is better", lambda row: row.command == "produce" and not row.rate),
+    Section("Median latency", "p50_ms", "ms until the acknowledgement, less is better", lambda row: row.rate),
+    Section("p99 latency", "p99_ms", "ms until the acknowledgement, less is better", lambda row: row.rate),
+    Section("Reading", "mb_s", "MB/s, more is better", lambda row: row.command == "consume"),
+]
+
+
+def read(file):
+    with open(file) as lines:
+        return list(csv.DictReader(lines))
+
+
+def values(rounds, field):
+    return [float(each[field]) for each in rounds]
+
+
+def series(results):
+    """Returns each pair of a system and a client: the builds of raftlog first."""
+    pairs = {(each["system"], each["client"]) for each in results}
+    return sorted(pairs, key=lambda pair: (pair[0] in KAFKAS, pair[0] != "raftlog", pair))
+
+
+def label(pair):
+    return KAFKAS.get(pair[0]) or f"{pair[0]}, {CLIENTS[pair[1]]}"
+
+
+def cells(results, section):
+    """Returns the rounds of each series, by the title of each row that was measured."""
+    table = {}
+    for name, row in ROWS.items():
+        for each in results:
+            if each["row"] == name and section.has_row(row):
+                table.setdefault(row.title, {}).setdefault((each["system"], each["client"]), []).append(each)
+    return table
+
+
+def number(value):
+    return "–" if math.isnan(value) else f"{value:,.0f}" if value >= 10 else f"{value:.1f}"
+
+
+def is_cold(result):
+    return result["warm"] == "0"
+
+
+def is_disturbed(result):
+    return float(result["foreign_share"]) > MAX_FOREIGN_SHARE
+
+
+def spread(rounds, field):
+    figures = values(rounds, field)
+    return (number(median(figures))
+            + (f" ({number(min(figures))} to {number(max(figures))})" if len(figures) > 1 else " (one round)")
+            + " †" * any(map(is_cold, rounds))
+            + " ‡" * any(map(is_disturbed, rounds)))
+
+
+def cpu(rounds):
+    return " + ".join(number(median(values(rounds, field))) for field in ("nodes_s_gb", "client_s_gb"))
+
+
+def markdown(corner, table, pairs, text):
+    lines = [[corner, *map(label, pairs)]]
+    lines += [[title, *(text(row[pair]) if pair in row else "–" for pair in pairs)] for title, row in table.items()]
+    head, *body = (f"| {' | '.join(line)} |" for line in lines)
+    return "\n".join([head, "|---" * len(lines[0]) + "|", *body])
+
+
+def tables(results, charts):
+    pairs = series(results)
+    parts = []
+    for section in SECTIONS:
+        if table := cells(results, section):
+            parts.append(f"## {section.title}")
+            parts += [f"![{section.title}: the table below as a chart]({section.chart})"] * charts
+            parts.append(markdown(section.unit, table, pairs, lambda rounds: spread(rounds, section.field)))
+            if section.field == "mb_s":
+                parts.append(markdown("CPU seconds a GB, nodes + client", table, pairs, cpu))
+    if any(map(is_cold, results)):
+        parts.append("† The warm-up of a round reached its time limit.")
+    if any(map(is_disturbed, results)):
+        parts.append(f"‡ Other work took more than {MAX_FOREIGN_SHARE:.0%} of the machine in a round.")
+    return "\n\n".join(parts)
+
+
+def losses(results):
+    """Lists where raftlog is behind a Kafka with the same client, and where the SDK is behind Kafka's client."""
+    duels = [(OURS, (kafka, "kafka")) for kafka in KAFKAS] + [(("raftlog", "sdk"), OURS)]
+    lines = []
+    for section in SECTIONS:
+        for title, row in cells(results, section).items():
+            for ours, theirs in duels:
+                if ours in row and theirs in row and (advantage := section.advantage(row[ours], row[theirs])) < 1:
+                    a, b = values(row[ours], section.field), values(row[theirs], section.field)
+                    overlap = " (the ranges overlap)" * (min(a) <= max(b) and min(b) <= max(a))
+                    lines.append(f"| {section.title}: {title} | {label(ours)} | {label(theirs)} | {advantage:.2f}{overlap} |")
+    head = ["| row | behind | ahead | speed of the first, if the second has 1 |", "|---|---|---|---|"]
+    return "\n".join(head + lines) if lines else "In none of these rows."
+
+
+def chart(section, table, pairs):
+    """Draws a bar for each median, and a line for its range."""
+    left, width, bar = 210, 500, 14
+    scale = width / (max(max(values(rounds, section.field)) for row in table.values() for rounds in row.values()) or 1)
+    shapes = [f'<text x="10" y="20" font-weight="bold">{section.title}: {section.unit}</text>']
+    y = 34
+    for index, pair in enumerate(pairs):
+        x, y = left + index % 2 * width // 2, 34 + index // 2 * 18
+        shapes.append(f'<rect x="{x}" y="{y}" width="12" height="12" fill="{COLORS[index % len(COLORS)]}"/>')
+        shapes.append(f'<text x="{x + 18}" y="{y + 11}">{escape(label(pair))}</text>')
+    y += 2 * bar
+    for title, row in table.items():
+        shapes.append(f'<text x="{left - 10}" y="{y + bar * len(pairs) // 2 + 4}" text-anchor="end">{title}</text>')
+        for index, pair in enumerate(pairs):
+            if figures := values(row.get(pair, []), section.field):
+                low, middle, high = (scale * pick(figures) for pick in (min, median, max))
+                shapes += [
+                    f'<rect x="{left}" y="{y}" width="{middle:.0f}" height="{bar - 2}" fill="{COLORS[index % len(COLORS)]}"/>',
+                    f'<path d="M{left + low:.0f} {y + bar // 2 - 1}H{left + high:.0f}" stroke="black"/>',
+                    f'<text x="{left + high + 6:.0f}" y="{y + bar - 4}">{number(median(figures))}</text>']
+            y += bar
+        y += bar
+    size = f'width="{left + width + 50}" height="{y}"'
+    return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" {size} font-family="sans-serif" font-size="12">',
+                      f'<rect {size} fill="white"/>', *shapes, "</svg>\n"])
+
+
+def write(file, directory):
+    """Writes the page, and beside it a directory with the charts and a copy of the results."""
+    results = read(file)
+
+    def distinct(field, systems=None):
+        return " and ".join(sorted({each[field] for each in results if not systems or each["system"] in systems}))
+
+    (directory / "benchmarks").mkdir(parents=True, exist_ok=True)
+    (directory / "benchmarks" / "results.csv").write_text(file.read_text())
+    for section in SECTIONS:
+        if table := cells(results, section):
+            (directory / section.chart).write_text(chart(section, table, series(results)))
+    (directory / "benchmarks.md").write_text(PAGE.format(
+        raftlog=distinct("version", ["raftlog"]), kafka=distinct("version", KAFKAS), dates=distinct("date"),
+        machine=distinct("machine"), step=distinct("step_s"), gain=MAX_GAIN, compilers=MAX_COMPILER_SHARE,
+        losses=losses(results), tables=tables(results, charts=True)))
