@@ -23,8 +23,8 @@ public record OpenFileLimit(long max, long open) {
     private static final int MIN_SOCKETS = 80;
 
     /**
-     * The file descriptors of an idle replica. The partition log has two, one of them for zero-copy sends. The Raft
-     * log, its durable mark file and the lock file have one each.
+     * The file descriptors of an idle replica. The partition log has two, one of them for zero-copy sends. The durable
+     * mark and the lock file have one each, and one more is open while the Raft log or the vote is saved.
      */
     private static final int PER_IDLE_REPLICA = 5;
 

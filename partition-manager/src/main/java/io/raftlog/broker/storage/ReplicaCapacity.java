@@ -28,14 +28,13 @@ public record ReplicaCapacity(int replicas, String limit) {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCapacity.class);
 
     /**
-     * The threads budgeted per replica: five for an idle replica, plus one as a margin for the extra threads of
-     * elections.
+     * The threads budgeted per replica: four for an idle leader, plus a margin for the extra threads of elections.
      */
     private static final int THREADS_PER_REPLICA = 6;
     /** The threads reserved for the node itself and for clients. */
     private static final int OTHER_THREADS = 250;
 
-    /** Each thread maps its stack and a guard area. About 11 mappings per replica were measured. */
+    /** Each thread maps its stack and a guard area. */
     private static final int MAPPINGS_PER_REPLICA = 2 * THREADS_PER_REPLICA;
 
     /** The memory mappings reserved for the JVM, its libraries and the other threads. */
