@@ -85,16 +85,52 @@ class FetcherTest {
         assertThat(cluster.fetches()).isLessThanOrEqualTo(6);
     }
 
+    @Test
+    void aSeekDoesNotWaitBehindTheFetchesThatItMakesUseless() throws InterruptedException {
+        orders.append(0, 0, 1, 1);
+        router.topicFor(Operation.READ, "orders").join();
+        cluster.clock().freeze();
+
+        read(fetcher, 0, /* offset= */ 1);
+        read(fetcher, 0, /* offset= */ 1);
+        read(fetcher, 0, /* offset= */ 0);
+
+        assertThat(next().batches()).hasSize(1);
+    }
+
+    @Test
+    void stoppingAPartitionFreesItsBufferForTheOthers() throws InterruptedException {
+        orders.append(0, 0, 10_000, 10);
+        orders.append(1, 0, 1, 1);
+        try (var tiny = new Fetcher(router, new FetchSettings(Conditions.TIMEOUT, 1, 10, 10, ""))) {
+            read(tiny, 0, /* offset= */ 0);
+            TopicPartition filling = next(tiny).partition();
+            read(tiny, 1, /* offset= */ 0);
+
+            tiny.stop(filling);
+
+            assertThat(next(tiny).partition().partition()).isEqualTo(1);
+        }
+    }
+
     private void read(int partition) {
-        fetcher.read(
+        read(fetcher, partition, /* offset= */ 0);
+    }
+
+    private void read(Fetcher reader, int partition, long offset) {
+        reader.read(
                 new TopicPartition("orders", partition),
                 router.topicFor(Operation.READ, "orders").join(),
                 /* generation= */ 1,
-                /* offset= */ 0);
+                offset);
     }
 
     private FetchEvent.Batches next() throws InterruptedException {
-        return (FetchEvent.Batches) Objects.requireNonNull(fetcher.next(Conditions.TIMEOUT), "nothing was fetched");
+        return next(fetcher);
+    }
+
+    private static FetchEvent.Batches next(Fetcher reader) throws InterruptedException {
+        return (FetchEvent.Batches) Objects.requireNonNull(reader.next(Conditions.TIMEOUT), "nothing was fetched");
     }
 
     private static int bytes(Iterable<RecordBatch> batches) {

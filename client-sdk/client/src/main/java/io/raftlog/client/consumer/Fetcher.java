@@ -99,7 +99,10 @@ public final class Fetcher implements AutoCloseable {
     }
 
     public void stop(TopicPartition partition) {
-        loop.execute(() -> forget(partition));
+        loop.execute(() -> {
+            forget(partition);
+            fetchDue();
+        });
     }
 
     /**
@@ -168,7 +171,7 @@ public final class Fetcher implements AutoCloseable {
         List<PartitionFetch> all = new ArrayList<>(due.subList(0, Math.min(due.size(), MAX_PARTITIONS_PER_FETCH)));
         if (others.size() >= MAX_FETCHES_PER_NODE) {
             NodeFetch oldest = others.get(0);
-            if (!oldest.isLongPoll()) {
+            if (!oldest.isReplaceable()) {
                 oldest.fetchDueOnceLongPoll();
                 return;
             }
@@ -246,8 +249,9 @@ public final class Fetcher implements AutoCloseable {
             }));
         }
 
-        boolean isLongPoll() {
-            return router.clock().nanoTime() - longPollAtNanos >= 0;
+        boolean isReplaceable() {
+            return router.clock().nanoTime() - longPollAtNanos >= 0
+                    || parts.values().stream().allMatch(part -> part.stopped);
         }
 
         void fetchDueOnceLongPoll() {

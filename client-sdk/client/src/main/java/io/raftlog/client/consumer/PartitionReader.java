@@ -68,6 +68,7 @@ public final class PartitionReader {
         position = offset;
         returned = offset;
         generation = newGeneration;
+        finishedBytes = 0;
         buffered.clear();
         error = null;
         dropCurrent();
