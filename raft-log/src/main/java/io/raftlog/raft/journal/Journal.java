@@ -17,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -74,7 +73,9 @@ public final class Journal implements AutoCloseable {
     private final List<JournalFile> files;
 
     /** Whether the journal has failed or is closed. */
-    private final AtomicBoolean stopped = new AtomicBoolean();
+    private volatile boolean stopped;
+    /** Held while the node halts, so that the writer begins no batch meanwhile. */
+    private final Object haltLock = new Object();
     /** Guarded by this, as is {@link #writing}. */
     private final ArrayDeque<Append> queue = new ArrayDeque<>();
 
@@ -100,7 +101,7 @@ public final class Journal implements AutoCloseable {
 
     /** Queues an append. Does not block. Returns false if the journal has failed or is closed. */
     synchronized boolean offer(Append append) {
-        if (stopped.get()) {
+        if (stopped) {
             return false;
         }
         queue.add(append);
@@ -118,8 +119,10 @@ public final class Journal implements AutoCloseable {
     private void writeNextBatch() {
         List<Append> batch = takeBatch();
         try {
-            if (stopped.get()) {
-                throw new IOException("the journal has failed or is closed");
+            synchronized (haltLock) {
+                if (stopped) {
+                    throw new IOException("the journal has failed or is closed");
+                }
             }
             write(batch);
         } catch (Throwable e) {
@@ -210,12 +213,23 @@ public final class Journal implements AutoCloseable {
     void fail(Throwable cause, List<Append> appends) {
         Throwable reason = cause instanceof UncheckedIOException ? Objects.requireNonNull(cause.getCause()) : cause;
         try {
-            if (!stopped.getAndSet(true)) {
-                failStop.halt("writing the Raft log failed", reason);
-            }
+            halt(reason);
         } finally {
             appends.forEach(append -> append.log().fail(reason));
             failQueued(reason);
+        }
+    }
+
+    /** Appends are refused only after the halt, because Ratis would log each refusal as another error. */
+    private void halt(Throwable reason) {
+        synchronized (haltLock) {
+            try {
+                if (!stopped) {
+                    failStop.halt("writing the Raft log failed", reason);
+                }
+            } finally {
+                stopped = true;
+            }
         }
     }
 
@@ -231,7 +245,7 @@ public final class Journal implements AutoCloseable {
     /** Closes the files. Deletes them if all logs were closed, so that the next start has nothing to replay. */
     @Override
     public void close() throws IOException {
-        stopped.set(true);
+        stopped = true;
         failQueued(new IOException("the journal is closed"));
         boolean needed = files.stream().anyMatch(file -> !file.logs.isEmpty());
         for (JournalFile each : files) {

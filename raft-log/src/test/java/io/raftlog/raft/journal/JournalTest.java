@@ -37,7 +37,8 @@ class JournalTest {
             DIRECTORY.resolve("test"),
             FILE_BYTES,
             new Journal.Threads(writer::add, forces::add, saves::add),
-            (reason, cause) -> halts.add(reason + ": " + cause.getMessage()));
+            this::halt);
+    private Runnable whileHalting = () -> {};
     private int dataForces;
 
     @BeforeEach
@@ -134,6 +135,24 @@ class JournalTest {
     }
 
     @Test
+    void noAppendFailsBeforeTheNodeHasHalted() {
+        assertThat(append(0, SMALL)).isNotDone();
+        run(writer);
+        disk.failNextForce();
+        var appends = new ArrayList<>(List.of(append(0, SMALL)));
+        var failedEarly = new ArrayList<CompletableFuture<Long>>();
+        whileHalting = () -> {
+            appends.add(append(1, SMALL));
+            appends.stream().filter(CompletableFuture::isDone).forEach(failedEarly::add);
+        };
+
+        run(writer);
+
+        assertThat(failedEarly).isEmpty();
+        assertThat(appends).hasSize(2).allMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
     void theFilesAreDeletedOnlyIfEveryLogWasClosed() throws IOException {
         List<CompletableFuture<Long>> appends = List.of(append(0, SMALL), append(1, SMALL));
         run(writer);
@@ -211,6 +230,11 @@ class JournalTest {
         assertThat(next).isCompletedWithValue(42L);
         assertThat(logs.get(0).flushIndex()).isEqualTo(42);
         assertThat(recoveredEnds()).containsExactly(43L, 0L, 0L);
+    }
+
+    private void halt(String reason, Throwable cause) {
+        halts.add(reason + ": " + cause.getMessage());
+        whileHalting.run();
     }
 
     private CompletableFuture<Long> append(int id, ByteString data) {
