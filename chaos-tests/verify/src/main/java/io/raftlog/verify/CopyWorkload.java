@@ -21,6 +21,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>The copy function is called by several threads.
  */
 public final class CopyWorkload implements WorkloadClient {
+    /** The most partitions that a record is copied to, so that the load does not grow with their number. */
+    private static final int MAX_COPIES = 3;
+
     /**
      * The first lane number for copies. A lane number identifies the writer in a {@code CheckedValue}. Ordinary
      * producers use lower numbers, so their values never equal a copy's.
@@ -75,7 +78,7 @@ public final class CopyWorkload implements WorkloadClient {
 
     private List<ProducerRecord<byte[], byte[]>> copy(ReadRecord record) {
         String from = TopicScan.key(record.topicPartition());
-        int count = 1 + random.nextInt(copies.partitions());
+        int count = 1 + random.nextInt(Math.min(MAX_COPIES, copies.partitions()));
         int first = random.nextInt(copies.partitions());
         List<ProducerRecord<byte[], byte[]>> written = new ArrayList<>();
         List<MicroOp> steps = new ArrayList<>(List.of(new MicroOp.Poll()));

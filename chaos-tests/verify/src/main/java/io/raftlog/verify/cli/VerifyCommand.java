@@ -61,6 +61,7 @@ public final class VerifyCommand extends Subcommand {
     private static final String DEFAULT_FAULTS = "kill,pause,restart,cut,one-way,slow,flap";
     private static final int MIN_NODES = 3;
     private static final int MAX_NODES = 12;
+    private static final int MAX_PARTITIONS = 256;
     /** The maximum number of sends in a run. A longer history would take too long to check. */
     private static final double MAX_SENDS = 400_000;
 
@@ -91,6 +92,14 @@ public final class VerifyCommand extends Subcommand {
             paramLabel = "N",
             description = "Racks, which the nodes and the consumers get in turn. Default: none.")
     int racks;
+
+    @Option(
+            names = "--partitions",
+            paramLabel = "N",
+            description =
+                    "Partitions of each topic, 1 to 256. Default: 3, or one for each node if there are more than five.")
+    @Nullable
+    Integer partitions;
 
     @Option(
             names = "--faults",
@@ -161,6 +170,9 @@ public final class VerifyCommand extends Subcommand {
         if (racks < 0 || racks > nodes()) {
             throw CommandFailure.usage("--racks must be 0 to the number of nodes, " + nodes());
         }
+        if (partitions != null && (partitions < 1 || partitions > MAX_PARTITIONS)) {
+            throw CommandFailure.usage("--partitions must be 1 to " + MAX_PARTITIONS);
+        }
         if (upgradeFrom != null
                 && (faults != null || client == WorkloadClient.KAFKA || global().bootstrapServers != null)) {
             throw CommandFailure.usage(
@@ -212,8 +224,7 @@ public final class VerifyCommand extends Subcommand {
         TemporaryResource<Testbed> testbed = factory.start();
         boolean passed = false;
         try {
-            WorkloadPlan small = workload("verify", runSeed);
-            WorkloadPlan usual = nodes() > FoundingNodes.MAX_NODES ? withObservers(small) : small;
+            WorkloadPlan usual = workload("verify", runSeed);
             WorkloadPlan workload = churn ? usual.withChurn() : usual;
             VerifyPlan plan = upgradeFrom == null
                     ? VerifyPlan.random(workload, nodes(), racks, duration, kinds, folder, commandLine(runSeed))
@@ -315,20 +326,18 @@ public final class VerifyCommand extends Subcommand {
         return kinds;
     }
 
-    private WorkloadPlan workload(String topic, long runSeed) {
-        double rate = Math.min(DEFAULT_RATE, MAX_SENDS / duration.toSeconds());
-        return WorkloadPlan.of(topic, runSeed).withRate(rate);
-    }
-
     /**
-     * Adapts a workload to a cluster with observers. With a partition for each node, they lead some too. The clients
-     * are slowed in proportion, because each record is copied to half of the partitions. They are slowed further if the
+     * With observers there is a partition for each node, so that they lead some too. The clients are then slowed if the
      * nodes share few cores: on a saturated machine, a flood of connections keeps correct clients out for a minute.
      */
-    private WorkloadPlan withObservers(WorkloadPlan plan) {
-        double byPartitions = (double) nodes() / plan.partitions();
-        double byCores = CORES_PER_NODE * nodes() / Runtime.getRuntime().availableProcessors();
-        return plan.withPartitions(nodes()).slowedBy(Math.max(byPartitions, byCores));
+    private WorkloadPlan workload(String topic, long runSeed) {
+        double rate = Math.min(DEFAULT_RATE, MAX_SENDS / duration.toSeconds());
+        WorkloadPlan plan = WorkloadPlan.of(topic, runSeed).withRate(rate);
+        if (nodes() > FoundingNodes.MAX_NODES) {
+            double slowdown = CORES_PER_NODE * nodes() / Runtime.getRuntime().availableProcessors();
+            plan = plan.withPartitions(nodes()).slowedBy(Math.max(1, slowdown));
+        }
+        return partitions == null ? plan : plan.withPartitions(partitions);
     }
 
     private Path report(long runSeed) {
@@ -345,6 +354,7 @@ public final class VerifyCommand extends Subcommand {
         return "raftlog verify --duration " + duration.toMillis() + "ms --seed " + runSeed
                 + (nodes == null ? "" : " --nodes " + nodes)
                 + (racks == 0 ? "" : " --racks " + racks)
+                + (partitions == null ? "" : " --partitions " + partitions)
                 + (secure ? " --secure" : "")
                 + (faults == null ? "" : " --faults " + faults)
                 + (client == WorkloadClient.RAFTLOG ? "" : " --client kafka")
