@@ -3,6 +3,7 @@ package io.raftlog.raft.transport;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.workaround.RequestEntries;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.ratis.client.impl.ClientProtoUtils;
@@ -82,6 +83,9 @@ final class RaftMessages {
 
     private static final int MAX_CONTROL_FIELDS = 2 * ELEMENT_WEIGHT * MAX_PEERS;
 
+    /** If entry data makes up less of an append, copying the data is cheaper than serializing the rest. */
+    private static final double MIN_SHARED_FRACTION = 0.98;
+
     private RaftMessages() {}
 
     /** Parses a message that carries no Raft log entries. Nothing is copied: its byte fields alias the payload. */
@@ -91,11 +95,34 @@ final class RaftMessages {
     }
 
     /**
-     * Parses an append and copies each field. Ratis keeps an entry in memory long after its data is on disk: if the
-     * entry shared the payload's array, it would keep all of the data in memory too.
+     * Parses an append. Large entry data shares the payload's array, and all other fields are copied. Ratis keeps an
+     * entry in memory long after its data is on disk: if the entry shared the array, it would keep all of the data too.
      */
     static AppendEntriesRequestProto parseAppend(ByteString payload) throws IOException {
-        return parse(AppendEntriesRequestProto.parser(), payload, MAX_APPEND_FIELDS, false);
+        var shared = parse(AppendEntriesRequestProto.parser(), payload, MAX_APPEND_FIELDS, true);
+        List<ByteString> data = shared.getEntriesList().stream()
+                .map(entry ->
+                        entry.getStateMachineLogEntry().getStateMachineEntry().getStateMachineData())
+                .toList();
+        if (data.stream().mapToInt(ByteString::size).sum() < MIN_SHARED_FRACTION * payload.size()) {
+            return parse(AppendEntriesRequestProto.parser(), payload, MAX_APPEND_FIELDS, false);
+        }
+        byte[] rest = withData(shared, Collections.nCopies(data.size(), ByteString.EMPTY))
+                .toByteArray();
+        return withData(AppendEntriesRequestProto.parseFrom(rest), data);
+    }
+
+    private static AppendEntriesRequestProto withData(AppendEntriesRequestProto append, List<ByteString> data) {
+        var builder = append.toBuilder();
+        for (int i = 0; i < data.size(); i++) {
+            if (append.getEntries(i).getStateMachineLogEntry().hasStateMachineEntry()) {
+                builder.getEntriesBuilder(i)
+                        .getStateMachineLogEntryBuilder()
+                        .getStateMachineEntryBuilder()
+                        .setStateMachineData(data.get(i));
+            }
+        }
+        return builder.build();
     }
 
     /** Parses a message and drops its unknown fields, because each would take hundreds of bytes of heap. */
