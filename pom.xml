@@ -50,6 +50,7 @@
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <jna.version>5.18.1</jna.version>
     <zstd.version>1.5.7-28</zstd.version>
     <lz4.version>1.12.1</lz4.version>
     <snappy.version>1.1.10.12</snappy.version>
@@ -279,6 +280,11 @@
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-registry-prometheus</artifactId>
         <version>${micrometer.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>net.java.dev.jna</groupId>
+        <artifactId>jna</artifactId>
+        <version>${jna.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

@@ -57,6 +57,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
             PartitionReplica replica =
                     PartitionReplica.open(id, directory.partition(id), settings, executor, seeds, observer);
             opening.put(id, replica);
+            FutexHash.fit(opening.size() + serving.size());
             return replica.machine();
         } catch (IOException e) {
             throw new UncheckedIOException("cannot open partition " + id + " in " + directory.partition(id), e);
